@@ -53,7 +53,7 @@ interface AlignmentOptions {
 /** Scrapes that are at most this far apart count as simultaneous. */
 const SIMULTANEOUS_SCRAPE_MS: Ms = 500;
 /** Every live target is scraped within one scrape interval of any other, plus a margin. */
-const MAX_SCRAPE_INTERVALS_APART = 1.25;
+export const MAX_SCRAPE_INTERVALS_APART = 1.25;
 /** A failure rate counts as changed if two readings of a target differ by this many standard errors. */
 const RATE_CHANGE_STANDARD_ERRORS = 2;
 

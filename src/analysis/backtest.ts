@@ -23,6 +23,9 @@ import {
  */
 export const MAX_FALSE_POSITIVE_RATE = 1 / 30;
 
+export const hasTooManyFalsePositives = (rolledBack: number, releases: number): boolean =>
+  rolledBack > MAX_FALSE_POSITIVE_RATE * releases;
+
 /**
  * Replays the analysis on stable's history, with each pod in turn playing the canary against the others. The history is
  * cut into consecutive windows as long as the plan, ending at the newest sample. If the plan is longer than the
@@ -36,7 +39,7 @@ export const runBacktest = (history: readonly MetricHistory[], plan: BacktestPla
   if (trials.length === 0) return { kind: 'impossible', why: 'short' };
   const verdicts = trials.map((trial) => ({ trial, ...replayTrial(grid, history, plan, trial) }));
   const alarms = verdicts.filter(({ rolledBack }) => rolledBack);
-  const isTooMany = alarms.length > MAX_FALSE_POSITIVE_RATE * trials.length;
+  const isTooMany = hasTooManyFalsePositives(alarms.length, trials.length);
   return {
     kind: 'replayed',
     pods: new Set(trials.map(({ pod }) => pod)).size,
@@ -258,7 +261,7 @@ const findFalsePositiveRemedies = ({
   });
   const canSetFloor = noisiestMetric.spec.kind === 'counted' && noisiestMetric.spec.floor === null;
   return [isStrict ? [] : [tryStrictOdds], canSetFloor ? floors : [], phis].flatMap((group) =>
-    findFirstLazily(group, ({ rolledBack }) => rolledBack <= MAX_FALSE_POSITIVE_RATE * releases),
+    findFirstLazily(group, ({ rolledBack }) => !hasTooManyFalsePositives(rolledBack, releases)),
   );
 };
 

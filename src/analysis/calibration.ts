@@ -248,10 +248,9 @@ export const computeMetricWeights = (metrics: readonly MetricSpec[]): Readonly<R
   const [errors, latencies] = [countMetricsOfKind('counted'), countMetricsOfKind('latency')];
   const errorWeight = latencies === 0 ? 1 : ERROR_METRICS_WEIGHT;
   const latencyWeight = errors === 0 ? 1 : 1 - ERROR_METRICS_WEIGHT;
-  return Object.fromEntries(
-    analysed.map(({ name, kind, dryRun }) => [
-      name,
-      dryRun ? 1 : kind === 'counted' ? errorWeight / errors : latencyWeight / latencies,
-    ]),
-  );
+  const computeWeight = ({ kind, dryRun }: MetricSpec): number => {
+    if (dryRun) return 1;
+    return kind === 'counted' ? errorWeight / errors : latencyWeight / latencies;
+  };
+  return Object.fromEntries(analysed.map((metric) => [metric.name, computeWeight(metric)]));
 };

@@ -101,8 +101,8 @@ const filterVersionSamples = (
   // Until this canary has had a request, stale series belong to an earlier canary.
   const isEmpty = canary?.kind === 'no-data' && ['empty', 'stale'].includes(canary.why) && spec.onNoData !== 'fail';
   const isAwaitingFirstRequest = isEmpty && mayCanaryHaveNoRequests(rollout, metric);
-  return (version) =>
-    version === 'stable' ? stable : isAwaitingFirstRequest ? { ...NO_REQUESTS, metric: spec.name } : canary;
+  const canarySample = isAwaitingFirstRequest ? { ...NO_REQUESTS, metric: spec.name } : canary;
+  return (version) => (version === 'stable' ? stable : canarySample);
 };
 
 const NO_REQUESTS = { arm: 'canary', kind: 'counters', requests: [], failures: [] } as const;
@@ -218,11 +218,10 @@ const describeFallingCounters = (
   version: VersionRole,
   sample: Sample | undefined,
 ): string | null => {
-  const shouldCheck = phase === 'progressing' && getMetricCalibration(plan.judgement, name).history === null;
-  const key = shouldCheck ? findNonCounterSelectorKey(sample) : null;
-  return key === null
-    ? null
-    : `\`${key}\` does not select counters. ${version === 'stable' ? "Stable's" : "The canary's"} values keep decreasing`;
+  if (phase !== 'progressing' || getMetricCalibration(plan.judgement, name).history !== null) return null;
+  const key = findNonCounterSelectorKey(sample);
+  if (key === null) return null;
+  return `\`${key}\` does not select counters. ${version === 'stable' ? "Stable's" : "The canary's"} values keep decreasing`;
 };
 
 /**
@@ -234,18 +233,16 @@ const describeMissingCounters = (
   version: VersionRole,
   sample: Sample | undefined,
 ): string | null => {
-  const isCounted = spec.kind === 'counted';
-  if (isCounted && sample?.kind === 'counters')
+  if (spec.kind === 'counted') {
+    if (sample?.kind !== 'counters') return `no counters from the ${version}`;
     return sample.requests.length === 0 ? `no data from the ${version}` : null;
-  if (isCounted || sample?.kind !== 'buckets')
-    return `no ${isCounted ? 'counters' : 'histogram buckets'} from the ${version}`;
-  const hasBucket = (bound: number): boolean => sample.buckets.some((bucket) => bucket.bound === bound);
-  const missing = [Number.POSITIVE_INFINITY, ...(spec.bound === null ? [] : [spec.bound])].find(
-    (bound) => !hasBucket(bound),
-  );
-  if (missing !== undefined)
-    return `no bucket with le="${Number.isFinite(missing) ? missing : '+Inf'}" from the ${version}`;
-  return sample.buckets.some(({ bound }) => Number.isFinite(bound)) ? null : `only the +Inf bucket from the ${version}`;
+  }
+  if (sample?.kind !== 'buckets') return `no histogram buckets from the ${version}`;
+  const bounds = sample.buckets.map(({ bound }) => bound);
+  if (!bounds.includes(Number.POSITIVE_INFINITY)) return `no bucket with le="+Inf" from the ${version}`;
+  if (spec.bound !== null && !bounds.includes(spec.bound))
+    return `no bucket with le="${spec.bound}" from the ${version}`;
+  return bounds.some(Number.isFinite) ? null : `only the +Inf bucket from the ${version}`;
 };
 
 const addPollCounts = (metric: MetricState, version: VersionRole, pollCounts: PollCounts): MetricState => ({

@@ -11,6 +11,7 @@ import { parseSeriesLabels, type Sample, type Series } from '../model/sample.ts'
 import { isSignalEnabled, type Signals } from '../model/signals.ts';
 import { isHttpStatusOrZero } from '../promql/statuses.ts';
 import type { Ms, VersionRole } from '../util/units.ts';
+import { MAX_SCRAPE_INTERVALS_APART } from './alignment.ts';
 import { addRequestCounts } from './evidence.ts';
 import { withoutGeneratedLoad } from './generated-load.ts';
 import {
@@ -196,9 +197,6 @@ const classifyCounterDecreases = (
   );
 };
 
-/** Every live pod is scraped within one scrape interval of any other, plus a margin. */
-const MAX_SCRAPE_INTERVALS_APART = 1.25;
-
 /**
  * Returns the last scrape time of each live pod. A metrics provider still returns series of deleted pods. Those of a
  * recent release of the same version even have the canary's name prefix, because the pod template hash is the same.
@@ -215,23 +213,22 @@ const listLatestScrapeTimes = (
 };
 
 const extractAllIncrements = (
-  cursors: Cursors,
+  initialCursors: Cursors,
   groups: readonly SeriesGroup[],
-  scope: Omit<IncrementOptions, 'scope'>,
-  arm: VersionRole,
-): { readonly cursors: Cursors; readonly sides: readonly ExtractedIncrements[] } =>
-  groups.reduce<{ cursors: Cursors; sides: readonly ExtractedIncrements[] }>(
-    (result, { role, series }) => {
-      const groupOptions = { ...scope, scope: `${role}|${arm}` };
-      const groupResult = extractCounterIncrements(
-        resumeRestartedCounters(result.cursors, series, groupOptions),
-        series,
-        groupOptions,
-      );
-      return { cursors: groupResult.cursors, sides: [...result.sides, groupResult] };
-    },
-    { cursors, sides: [] },
-  );
+  options: Omit<IncrementOptions, 'scope'>,
+  version: VersionRole,
+): { readonly cursors: Cursors; readonly sides: readonly ExtractedIncrements[] } => {
+  let cursors = initialCursors;
+  const sides: ExtractedIncrements[] = [];
+  for (const { role, series } of groups) {
+    const groupOptions = { ...options, scope: `${role}|${version}` };
+    const resumedCursors = resumeRestartedCounters(cursors, series, groupOptions);
+    const increments = extractCounterIncrements(resumedCursors, series, groupOptions);
+    cursors = increments.cursors;
+    sides.push(increments);
+  }
+  return { cursors, sides };
+};
 
 const isInIgnoreFirstPeriod = (
   { pod, to }: ScrapeReading,

@@ -230,7 +230,9 @@ const combinePerStepScores = (starts: readonly (readonly number[])[], steps: num
 const getStepTestWeight = (index: number, steps: number): number => {
   const laterSteps = Math.max(0, steps - 1);
   const firstWeight = laterSteps === 0 ? 1 : FIRST_STEP_WEIGHT;
-  return index === 0 ? firstWeight : index > laterSteps ? 0 : (1 - firstWeight) / laterSteps;
+  if (index === 0) return firstWeight;
+  if (index > laterSteps) return 0;
+  return (1 - firstWeight) / laterSteps;
 };
 
 const splitLogRatiosByStep = (logs: readonly number[]): readonly (readonly number[])[] =>

@@ -10,7 +10,7 @@ import type {
 import type { Evidence } from '../model/metric.ts';
 import type { Calibration, Plan, PlannedAnalysis } from '../model/plan.ts';
 import type { Sample } from '../model/sample.ts';
-import type { BasisPoints, Ms } from '../util/units.ts';
+import { type BasisPoints, type Ms, ok, problem, type Result } from '../util/units.ts';
 import { type MetricHistory, runBacktest } from './backtest.ts';
 import { DIRECT_SCRAPE_INTERVAL_MS } from './direct-scrape.ts';
 import { computeFailureRatioUpperLimit, NO_EVIDENCE, updateEvidence, ZERO_COUNTS } from './evidence.ts';
@@ -26,7 +26,7 @@ import { analyseMetrics, buildEvidenceSettings, type EvidenceSpec, getMetricCali
 interface ForecastInput {
   readonly history: MetricHistory;
   readonly profile: TrafficProfile;
-  readonly known: MetricPowerAnalysis;
+  readonly powerAnalysis: MetricPowerAnalysis;
 }
 
 /**
@@ -38,31 +38,28 @@ export const buildPlanForecast = (plan: Plan, samples: readonly Sample[], askedM
   // The forecast models versions that share the traffic, which they never do with `route: selector`.
   if (analysed.length === 0 || plan.target.selectors !== undefined) return null;
   const schedule = buildForecastSchedule(plan);
-  const inputs = analysed.map((spec) => forecastMetric(plan, schedule, spec, samples));
-  const withHistory = inputs.filter((input) => 'history' in input);
-  const firstDeciding = withHistory.find(({ history }) => !history.spec.dryRun);
+
+  const metrics: MetricForecast[] = [];
+  const inputs: ForecastInput[] = [];
+  for (const spec of analysed) {
+    const { name, dryRun } = spec;
+    const input = forecastMetric(plan, schedule, spec, samples);
+    if (input.ok) {
+      inputs.push(input.value);
+      metrics.push({ name, dryRun, ...input.value.powerAnalysis });
+    } else metrics.push({ name, dryRun, kind: 'unknown', why: input.problem });
+  }
+  if (inputs.length === 0) return { askedMs, metrics, placebo: null, advice: [] };
+
+  const backtest = runBacktest(
+    inputs.map(({ history }) => history),
+    { steps: schedule.steps, sampleMs: plan.timings.sampleMs, judgement: schedule.judgement },
+  );
   const { granularity, unit } = plan.abilities;
-  return {
-    askedMs,
-    metrics: inputs.map((input, index): MetricForecast => {
-      const { name, dryRun } = analysed[index] ?? { name: '', dryRun: false };
-      return { name, dryRun, ...('history' in input ? input.known : input) };
-    }),
-    placebo:
-      withHistory.length === 0
-        ? null
-        : runBacktest(
-            withHistory.map(({ history }) => history),
-            { steps: schedule.steps, sampleMs: plan.timings.sampleMs, judgement: schedule.judgement },
-          ),
-    advice:
-      firstDeciding === undefined
-        ? []
-        : suggestPlanChanges(firstDeciding.profile, schedule, {
-            granularity: unit === 'requests' ? granularity : null,
-            timeoutMs: plan.timings.timeoutMs,
-          }),
-  };
+  const limits = { granularity: unit === 'requests' ? granularity : null, timeoutMs: plan.timings.timeoutMs };
+  const firstDeciding = inputs.find(({ history }) => !history.spec.dryRun);
+  const advice = firstDeciding === undefined ? [] : suggestPlanChanges(firstDeciding.profile, schedule, limits);
+  return { askedMs, metrics, placebo: backtest, advice };
 };
 
 const buildForecastSchedule = (plan: Plan): ForecastSchedule => ({
@@ -91,31 +88,26 @@ const getProviderTimingOverrides = (plan: Plan): Partial<ForecastSchedule> => {
     : { sampleMs: provider.bucketMs, scrapeMs: provider.bucketMs, delayMs: provider.delayMs };
 };
 
-type UnknownForecast = Extract<MetricForecast, { readonly kind: 'unknown' }>;
-
-const buildUnknownForecast = (why: UnknownForecast['why']): Pick<UnknownForecast, 'kind' | 'why'> => ({
-  kind: 'unknown',
-  why,
-});
+type NoForecastReason = Extract<MetricForecast, { readonly kind: 'unknown' }>['why'];
 
 const forecastMetric = (
   plan: Plan,
   schedule: ForecastSchedule,
   spec: EvidenceSpec,
   samples: readonly Sample[],
-): ForecastInput | Pick<UnknownForecast, 'kind' | 'why'> => {
+): Result<ForecastInput, NoForecastReason> => {
   const sample = samples.find(({ metric, arm }) => metric === spec.name && arm === 'stable');
-  if (sample?.kind === 'error') return buildUnknownForecast({ kind: 'error', message: sample.message });
-  if (sample?.kind !== 'counters' && sample?.kind !== 'buckets') return buildUnknownForecast({ kind: 'empty' });
+  if (sample?.kind === 'error') return problem({ kind: 'error', message: sample.message });
+  if (sample?.kind !== 'counters' && sample?.kind !== 'buckets') return problem({ kind: 'empty' });
   const calibration = getMetricCalibration(plan.judgement, spec.name);
   const history = buildMetricHistory(spec, calibration, withoutProbesInHistory(sample, spec.signals));
   const [mainStream] = history.streams;
-  if (mainStream === undefined) return buildUnknownForecast({ kind: 'bounds' });
-  if (mainStream.ticks.length === 0) return buildUnknownForecast({ kind: 'empty' });
+  if (mainStream === undefined) return problem({ kind: 'bounds' });
+  if (mainStream.ticks.length === 0) return problem({ kind: 'empty' });
   const from = mainStream.ticks.reduce((earliest, tick) => Math.min(earliest, tick.from), Number.POSITIVE_INFINITY);
   const to = mainStream.ticks.reduce((latest, tick) => Math.max(latest, tick.to), 0);
   const requests = mainStream.ticks.reduce((sum, tick) => sum + tick.requests, 0);
-  if (requests === 0 || to <= from) return buildUnknownForecast({ kind: 'idle' });
+  if (requests === 0 || to <= from) return problem({ kind: 'idle' });
   const rates = history.streams.map(({ bound, ticks }) => {
     const failures = ticks.reduce((sum, tick) => sum + tick.failures, 0);
     return { bound, failures, failureRatio: Math.min(1, failures / requests) };
@@ -125,11 +117,11 @@ const forecastMetric = (
   const { phi, tolerance } = calibration;
   const unit = spec.kind === 'latency' ? spec.unit : null;
   const historyStats = { phi, tolerance, ms: to - from, requests, requestsPerSecond, rates, unit };
-  return {
+  return ok({
     history,
     profile,
-    known: { kind: 'known', ...historyStats, ...forecastDetectionsAndCost(profile, schedule) },
-  };
+    powerAnalysis: { kind: 'known', ...historyStats, ...forecastDetectionsAndCost(profile, schedule) },
+  });
 };
 
 const forecastDetectionsAndCost = (

@@ -89,8 +89,8 @@ const subtractLoadFromCounters = (
   const unlabelled = status >= 500 ? getCount(FAILED_KEY) : getCount(REQUESTS_KEY) - getCount(FAILED_KEY);
   const amount = Math.max(0, Math.min(maxRequests, hasStatuses ? getCount(label ?? '') : unlabelled));
   const failures = status >= 500 ? Math.min(amount, getCount(FAILED_KEY)) : 0;
-  for (const countName of [REQUESTS_KEY, ...(label === undefined ? [] : [label])])
-    counts[toRouteCountKey(countName, route)] = getCount(countName) - amount;
+  counts[toRouteCountKey(REQUESTS_KEY, route)] = getCount(REQUESTS_KEY) - amount;
+  if (label !== undefined) counts[toRouteCountKey(label, route)] = getCount(label) - amount;
   if (failures > 0) counts[toRouteCountKey(FAILED_KEY, route)] = getCount(FAILED_KEY) - failures;
   return {
     ...reading,

@@ -49,9 +49,12 @@ const listSignedSeries = (sample: Sample, bound: number | null): readonly Signed
   const infinityBuckets = sample.buckets.filter(
     (series) => series.bound === Number.POSITIVE_INFINITY && (bound === null || idsWithBound.has(series.id)),
   );
+  const requests = infinityBuckets.map((series): SignedSeries => ({ total: 'requests', sign: 1, series }));
+  if (bound === null) return requests;
+  // The slow requests are all requests minus those in the bound's bucket.
   return [
-    ...infinityBuckets.map((series): SignedSeries => ({ total: 'requests', sign: 1, series })),
-    ...(bound === null ? [] : infinityBuckets.map((series): SignedSeries => ({ total: 'failures', sign: 1, series }))),
+    ...requests,
+    ...infinityBuckets.map((series): SignedSeries => ({ total: 'failures', sign: 1, series })),
     ...boundBuckets.map((series): SignedSeries => ({ total: 'failures', sign: -1, series })),
   ];
 };

@@ -203,18 +203,23 @@ export const findCounterDrops = (
   cursors: Cursors,
   series: readonly Series[],
   { scope, since }: Pick<IncrementOptions, 'scope' | 'since'>,
-): readonly CounterDrop[] =>
-  series.flatMap(({ id, pod, points }) => {
+): readonly CounterDrop[] => {
+  const drops: CounterDrop[] = [];
+  for (const { id, pod, points } of series) {
     const cursor = cursors[`${scope}|${id}`];
-    const values = [...(cursor === undefined ? [] : [cursor]), ...listUnprocessedPoints(points, cursor, since)].map(
-      ([, value]) => value,
-    );
+    const values = listUnprocessedPoints(points, cursor, since).map(([, value]) => value);
+    if (cursor !== undefined) values.unshift(cursor[1]);
     const index = values.findIndex((value, at) => value < (values[at - 1] ?? 0));
-    const [before, after] = [values[index - 1] ?? 0, values[index] ?? 0];
-    return index < 0
-      ? []
-      : [{ pod: pod ?? '', before, after, hasSustainedDrop: findCounterRestartPoint(points, cursor) !== null }];
-  });
+    if (index < 0) continue;
+    drops.push({
+      pod: pod ?? '',
+      before: values[index - 1] ?? 0,
+      after: values[index] ?? 0,
+      hasSustainedDrop: findCounterRestartPoint(points, cursor) !== null,
+    });
+  }
+  return drops;
+};
 
 /**
  * A counter must stay low for this many points to prove a restart. With two Prometheus replicas, each response only

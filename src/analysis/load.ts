@@ -152,42 +152,33 @@ const updateLoadRequestState = (
   options: LoadAnalysisOptions,
 ): RequestState => {
   const describeFailure = ({ response }: LoadResult): string | null => describeLoadResponseError(request, response);
-  const successes = results.filter((result) => describeFailure(result) === null);
+  const isFailure = (result: LoadResult): boolean => describeFailure(result) !== null;
+  const successes = results.filter((result) => !isFailure(result));
   const stableSuccesses = successes.filter(({ arm }) => arm === 'stable');
   const state = {
     ...before,
     times: [...before.times, ...stableSuccesses.map(({ ms }) => ms)].slice(-MEDIAN_SAMPLE_SIZE),
     sizes: [...before.sizes, ...stableSuccesses.map(getResponseBytes)].slice(-MEDIAN_SAMPLE_SIZE),
   };
-  const [maxLatencyMs, minBytes] = [computeSlowResponseLimit(request, state), computeMinBodySize(request, state)];
-  // A new pod is slow until its caches and its JIT compiler are warm.
-  const warmSuccesses = successes.filter(({ podAgeMs }) => podAgeMs >= (options.load.rounds * LOAD_ROUND_MS) / 2);
-  const errors = results.flatMap((result) => (result.arm === 'canary' ? (describeFailure(result) ?? []) : []));
-  return {
-    ...state,
-    errors: addLoadResultsToEvidence(
-      state.errors,
-      'errors',
-      options,
-      results,
-      (result) => describeFailure(result) !== null,
-    ),
-    latency:
-      maxLatencyMs === null
-        ? state.latency
-        : addLoadResultsToEvidence(state.latency, 'latency', options, warmSuccesses, ({ ms }) => ms > maxLatencyMs),
-    size:
-      minBytes === null
-        ? state.size
-        : addLoadResultsToEvidence(
-            state.size,
-            'size',
-            options,
-            successes,
-            (result) => getResponseBytes(result) < minBytes,
-          ),
-    lastError: errors.at(-1) ?? state.lastError,
-  };
+  state.errors = addLoadResultsToEvidence(state.errors, 'errors', options, results, isFailure);
+
+  const maxLatencyMs = computeSlowResponseLimit(request, state);
+  if (maxLatencyMs !== null) {
+    // A new pod is slow until its caches and its JIT compiler are warm.
+    const warmSuccesses = successes.filter(({ podAgeMs }) => podAgeMs >= (options.load.rounds * LOAD_ROUND_MS) / 2);
+    const isTooSlow = ({ ms }: LoadResult): boolean => ms > maxLatencyMs;
+    state.latency = addLoadResultsToEvidence(state.latency, 'latency', options, warmSuccesses, isTooSlow);
+  }
+
+  const minBytes = computeMinBodySize(request, state);
+  if (minBytes !== null) {
+    const isTooSmall = (result: LoadResult): boolean => getResponseBytes(result) < minBytes;
+    state.size = addLoadResultsToEvidence(state.size, 'size', options, successes, isTooSmall);
+  }
+
+  const lastCanaryFailure = results.findLast((result) => result.arm === 'canary' && isFailure(result));
+  if (lastCanaryFailure !== undefined) state.lastError = describeFailure(lastCanaryFailure);
+  return state;
 };
 
 interface SignalScore {

@@ -75,14 +75,13 @@ const hasUnexplainedCounterDrops = ({ points }: Series): boolean =>
   });
 
 /** Detects worker processes that share one metrics port, where each scrape returns the counters of only one worker. */
-export const checkMultiWorkerCounters = (where: string, history: Sample | null): Finding | null =>
-  history?.kind === 'counters' &&
-  findNonCounterSelectorKey(history) === null &&
-  history.requests.some(hasUnexplainedCounterDrops)
-    ? createFinding(
-        'counter-several-workers',
-        where,
-        "Stable's counters jump up and down, as when several worker processes share one metrics port. Each scrape shows one worker, so the analysis sees only a part of the requests.",
-        "Export the sum of all workers (`PROMETHEUS_MULTIPROC_DIR` in Python, prom-client's `AggregatorRegistry` in Node.js), or use the preset of your router",
-      )
-    : null;
+export const checkMultiWorkerCounters = (where: string, history: Sample | null): Finding | null => {
+  if (history?.kind !== 'counters' || findNonCounterSelectorKey(history) !== null) return null;
+  if (!history.requests.some(hasUnexplainedCounterDrops)) return null;
+  return createFinding(
+    'counter-several-workers',
+    where,
+    "Stable's counters jump up and down, as when several worker processes share one metrics port. Each scrape shows one worker, so the analysis sees only a part of the requests.",
+    "Export the sum of all workers (`PROMETHEUS_MULTIPROC_DIR` in Python, prom-client's `AggregatorRegistry` in Node.js), or use the preset of your router",
+  );
+};

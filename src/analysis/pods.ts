@@ -101,11 +101,13 @@ export const updatePodHealthEvidence = (
 
 const formatTimesCount = (count: number): string => (count === 1 ? 'once' : `${formatCount(count)} times`);
 
-const describeRestartsAndUnreadiness = ({ restarts, unready, end }: PodFailureCounts): string =>
-  [
-    ...(restarts === 0 ? [] : [`restarted ${formatTimesCount(restarts)}${end === '' ? '' : ` (last: ${end})`}`]),
-    ...(unready === 0 ? [] : [`became unready ${formatTimesCount(unready)}`]),
-  ].join(' and ') || 'stayed up';
+const describeRestartsAndUnreadiness = ({ restarts, unready, end }: PodFailureCounts): string => {
+  const lastEnd = end === '' ? '' : ` (last: ${end})`;
+  const clauses: string[] = [];
+  if (restarts !== 0) clauses.push(`restarted ${formatTimesCount(restarts)}${lastEnd}`);
+  if (unready !== 0) clauses.push(`became unready ${formatTimesCount(unready)}`);
+  return clauses.length === 0 ? 'stayed up' : clauses.join(' and ');
+};
 
 /**
  * Returns a text such as `canary pods restarted 3 times (last: OOMKilled), stable pods stayed up`, or null if no canary

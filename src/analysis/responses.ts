@@ -23,22 +23,24 @@ export const addStepResponses = (
   { plan }: Rollout,
   before: readonly StepResponses[],
   pairs: readonly ReadingPair[],
-): readonly StepResponses[] =>
-  pairs.reduce((steps, { step, subject, reference, referenceRequests, msByPod }) => {
+): readonly StepResponses[] => {
+  let steps = before;
+  for (const { step, subject, reference, referenceRequests, msByPod } of pairs) {
     const weight = (plan.steps[step]?.weight ?? 0) / ALL_TRAFFIC;
-    if (reference === null || weight === 1) return steps;
+    if (reference === null || weight === 1) continue;
     const existing = steps.find((entry) => entry.step === step);
-    const next = {
+    const updated = {
       step,
       msByPod: keepLongestObservedPods(addRouteCounts([existing?.msByPod ?? {}, msByPod])),
       canary: addRouteCounts([existing?.canary ?? {}, subject.counts]),
       stable: addRouteCounts([existing?.stable ?? {}, reference.counts]),
       due: (existing?.due ?? 0) + (referenceRequests * weight) / (1 - weight),
     };
-    return [...steps.filter((entry) => entry !== existing), next]
-      .sort((a, b) => a.step - b.step)
-      .slice(-MAX_STORED_STEPS);
-  }, before);
+    const otherSteps = steps.filter((entry) => entry !== existing);
+    steps = [...otherSteps, updated].sort((a, b) => a.step - b.step).slice(-MAX_STORED_STEPS);
+  }
+  return steps;
+};
 
 export interface ResponseComparison {
   readonly odds: number;

@@ -160,9 +160,8 @@ const findTailLatencySlowdown = (profile: RouteCounts, { factor, minIncrease }: 
 const findSlowdownAboveBound = (profile: RouteCounts, bound: number, needsSignificance: boolean): Slowdown | null => {
   const slowRequests = getRouteCount(profile, toLatencyBoundCountKey(bound), '');
   const expected = getRouteCount(profile, toReferenceKey(toLatencyBoundCountKey(bound)), '');
-  return scorePoissonExcess(slowRequests, 1.1 * expected + 0.5) > (needsSignificance ? SIGNIFICANCE_LIMITS.bound : 0)
-    ? { kind: 'tail' }
-    : null;
+  const minScore = needsSignificance ? SIGNIFICANCE_LIMITS.bound : 0;
+  return scorePoissonExcess(slowRequests, 1.1 * expected + 0.5) > minScore ? { kind: 'tail' } : null;
 };
 
 const buildSlowdownThreshold = (spec: LatencySpec, factor: number, needsSignificance: boolean): SlowdownThreshold => {

@@ -120,12 +120,13 @@ const buildLowTrafficAdvice = (
 ): string => {
   const sufficientWeight = Math.ceil((minRequests * 100) / (rate * (intervalMs + noDataTimeoutMs))) * 100;
   const interval = Math.ceil((minRequests * 10_000) / (rate * weight) / MINUTE) * MINUTE;
-  const options = [
-    ...(rate > 0 && sufficientWeight <= MAX_SUGGESTED_FIRST_WEIGHT ? [`start at ${sufficientWeight / 100}%`] : []),
-    ...(rate > 0 && interval <= MAX_SUGGESTED_DURATION_MS ? [`set \`interval: ${interval / MINUTE}m\``] : []),
-    due > 0
-      ? `set \`min-requests: ${due}\`, which detects only large regressions`
-      : 'set `on-no-data: ignore` for this metric, so that pod readiness alone decides while there is no traffic',
-  ];
+  const options: string[] = [];
+  if (rate > 0 && sufficientWeight <= MAX_SUGGESTED_FIRST_WEIGHT) options.push(`start at ${sufficientWeight / 100}%`);
+  if (rate > 0 && interval <= MAX_SUGGESTED_DURATION_MS) options.push(`set \`interval: ${interval / MINUTE}m\``);
+  if (due > 0) options.push(`set \`min-requests: ${due}\`, which detects only large regressions`);
+  else
+    options.push(
+      'set `on-no-data: ignore` for this metric, so that pod readiness alone decides while there is no traffic',
+    );
   return `Release when there is more traffic, or ${options.join(', or ')}`;
 };

@@ -16,7 +16,6 @@ import { estimateReferenceDispersion } from './overdispersion.ts';
 import { getMsPerHistogramUnit, RELEVANT_SLOWDOWN, type SlowdownState } from './slowdown.ts';
 
 const getOtherVersion = (version: VersionRole): VersionRole => (version === 'stable' ? 'canary' : 'stable');
-
 const CAPITALISED_VERSION_NAMES: Readonly<Record<VersionRole, string>> = { canary: 'The canary', stable: 'Stable' };
 
 export type EvidenceSpec = CountedSpec | LatencySpec;
@@ -236,15 +235,10 @@ export const POD_NAME_PATTERN = /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/;
 
 /** Failures on only one of several pods may be a problem of that pod or its node. */
 const describeSinglePodFailures = (metric: ScoredMetric, { subject, canaryPods }: AnalysisContext): string => {
-  const pods = Object.keys(metric.state.failuresByPod);
-  const [onlyPod] = pods;
-  return subject === 'canary' &&
-    pods.length === 1 &&
-    onlyPod !== undefined &&
-    POD_NAME_PATTERN.test(onlyPod) &&
-    canaryPods > 1
-    ? `. All ${getFailureNoun(metric)} were on ${onlyPod}, one of ${canaryPods} pods`
-    : '';
+  if (subject !== 'canary' || canaryPods <= 1) return '';
+  const [pod, ...otherPods] = Object.keys(metric.state.failuresByPod);
+  if (pod === undefined || otherPods.length > 0 || !POD_NAME_PATTERN.test(pod)) return '';
+  return `. All ${getFailureNoun(metric)} were on ${pod}, one of ${canaryPods} pods`;
 };
 
 export const buildHeldVerdict = (

@@ -174,14 +174,14 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
 const classifyMetricSlowdown = (
   { spec, state }: MetricInput,
   { subject, isHeldLongEnough }: AnalysisContext,
-): SlowdownState | null =>
-  spec.kind !== 'latency' || state.latency === undefined
-    ? null
-    : classifySlowdown(spec, state.latency, {
-        bounds: state.streams.map(({ bound }) => bound),
-        isSameImage: subject === 'stable',
-        isHeldLongEnough,
-      });
+): SlowdownState | null => {
+  if (spec.kind !== 'latency' || state.latency === undefined) return null;
+  return classifySlowdown(spec, state.latency, {
+    bounds: state.streams.map(({ bound }) => bound),
+    isSameImage: subject === 'stable',
+    isHeldLongEnough,
+  });
+};
 
 /**
  * True if the version under test is significantly above the ceiling, and the reference version was above it over the
@@ -233,10 +233,9 @@ const EMPTY_STREAM: EvidenceStream = {
 /** The user's `bound` gets half of a latency metric's weight, and the other bounds share the rest. */
 const computeLatencyBoundWeights = ({ spec, state }: MetricInput): readonly number[] => {
   const count = state.streams.length;
-  const hasUserBound = state.streams.some(({ bound }) => isUserLatencyBound(bound, spec)) && count > 1;
-  return state.streams.map(({ bound }) =>
-    hasUserBound ? (isUserLatencyBound(bound, spec) ? 0.5 : 0.5 / (count - 1)) : 1 / count,
-  );
+  const hasUserBound = state.streams.some(({ bound }) => isUserLatencyBound(bound, spec));
+  if (!hasUserBound || count === 1) return state.streams.map(() => 1 / count);
+  return state.streams.map(({ bound }) => (isUserLatencyBound(bound, spec) ? 0.5 : 0.5 / (count - 1)));
 };
 
 const isUserLatencyBound = (bound: number | null, spec: EvidenceSpec): boolean =>

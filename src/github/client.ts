@@ -40,11 +40,11 @@ const readIntegerHeader = (headers: unknown, name: string): number | null => {
  * minutes off.
  */
 const computeMsUntilRateLimitReset = (headers: unknown, now: Ms): Ms | null => {
-  const reset = readIntegerHeader(headers, 'x-ratelimit-reset');
-  const serverNow = Date.parse(getJsonString(headers, 'date') ?? '');
-  return reset === null
-    ? null
-    : Math.max(0, reset * 1_000 - (Number.isNaN(serverNow) ? now : serverNow)) + RESET_MARGIN_MS;
+  const resetSeconds = readIntegerHeader(headers, 'x-ratelimit-reset');
+  if (resetSeconds === null) return null;
+  const serverDate = Date.parse(getJsonString(headers, 'date') ?? '');
+  const serverNow = Number.isNaN(serverDate) ? now : serverDate;
+  return Math.max(0, resetSeconds * 1_000 - serverNow) + RESET_MARGIN_MS;
 };
 
 /** GitHub returns 403 both for a rate limit and for a missing permission, so the headers and the message decide. */

@@ -103,8 +103,11 @@ export const createGitHubOutbox = ({ client, settings, clusterMark, sending }: O
         if (reportsToGitHub && outcome.kind === 'finished') sending(collectReports());
       },
     },
-    unsent: () =>
-      hasFailed ? collectReports() : replies.length === 0 ? null : { ...collectReports(), ended: [], conclusion: null },
+    unsent: () => {
+      if (hasFailed) return collectReports();
+      if (replies.length > 0) return { ...collectReports(), ended: [], conclusion: null };
+      return null;
+    },
   };
 };
 

@@ -85,12 +85,9 @@ export const selectCommentToEdit = <Comment extends SignedComment>(
 export const findOtherClusterComment = <Comment extends SignedComment>(
   comments: readonly Comment[],
   ownSignature: CommentSignature,
-): Comment | null =>
-  ownSignature.cluster === null
-    ? null
-    : (comments.find(
-        ({ signature }) =>
-          signature !== null &&
-          signature.cluster !== ownSignature.cluster &&
-          !isFromEarlierCommit(signature, ownSignature),
-      ) ?? null);
+): Comment | null => {
+  if (ownSignature.cluster === null) return null;
+  const isFromOtherCluster = ({ signature }: Comment): boolean =>
+    signature !== null && signature.cluster !== ownSignature.cluster && !isFromEarlierCommit(signature, ownSignature);
+  return comments.find(isFromOtherCluster) ?? null;
+};

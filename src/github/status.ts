@@ -275,12 +275,12 @@ const INITIAL_LOOKUP_COUNT = 2;
 const createStatusNameClaimer = (
   options: Pick<UnnamedClusterHooks, 'clusterMark'> & { readonly client: GitHubClient },
 ): ((commit: CommitRef, target: ReportTarget, isLast: boolean) => Promise<StatusNameClaim>) => {
-  const claims = new Map<string, { readonly claimed: StatusNameClaim; readonly looks: number }>();
+  const claims = new Map<string, { readonly claim: StatusNameClaim; readonly lookupCount: number }>();
   return async (commit, target, isLast) => {
     const context = buildCommitStatusName(target);
     const key = `${commit.sha} ${context}`;
-    const { claimed, looks } = claims.get(key) ?? { claimed: null, looks: 0 };
-    if (claimed !== null && (claimed.taken !== null || (looks >= INITIAL_LOOKUP_COUNT && !isLast))) return claimed;
+    const { claim, lookupCount } = claims.get(key) ?? { claim: null, lookupCount: 0 };
+    if (claim !== null && (claim.taken !== null || (lookupCount >= INITIAL_LOOKUP_COUNT && !isLast))) return claim;
     const isNamed = target.cluster !== undefined || target.namespace === null;
     const mark = isNamed ? null : await options.clusterMark(target.namespace);
     if (mark === null) return { context, mark, taken: null };
@@ -288,7 +288,7 @@ const createStatusNameClaimer = (
     const newClaim = isTaken
       ? { context: formatStatusNameWithCluster(target, `cluster ${mark}`), mark, taken: context }
       : { context, mark, taken: null };
-    claims.set(key, { claimed: newClaim, looks: looks + 1 });
+    claims.set(key, { claim: newClaim, lookupCount: lookupCount + 1 });
     return newClaim;
   };
 };

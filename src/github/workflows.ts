@@ -2,7 +2,7 @@ import type { WorkflowFile, WorkflowOutcome, WorkflowRun } from '../model/checks
 import type { EnvironmentVariables } from '../ports/host.ts';
 import type { WorkflowLookupResult, WorkflowRunRequest, Workflows } from '../ports/workflows.ts';
 import { asArray } from '../util/shape.ts';
-import type { Result } from '../util/units.ts';
+import { ok, type Result } from '../util/units.ts';
 import {
   describeGitHubProblem,
   type GitHubClient,
@@ -26,7 +26,7 @@ const DISPATCH_ROUTE = 'POST /repos/{owner}/{repo}/actions/workflows/{workflow_i
  */
 const createWorkflowDispatcher = (
   call: GitHubCall,
-  fetchDeclaredInputs: WorkflowFinder['inputsOf'],
+  fetchDeclaredInputs: WorkflowFinder['fetchDeclaredInputs'],
 ): ((request: WorkflowRunRequest) => ReturnType<GitHubCall>) => {
   let hasRunDetails = true;
   const acceptedInputsByFile = new Map<string, readonly string[]>();
@@ -103,7 +103,7 @@ export const createWorkflowsClient = (options: WorkflowsOptions): Workflows => {
     if (!listing.ok) return listing;
     const runs = asArray(getJsonField(listing.value, 'workflow_runs'));
     const matchingRun = runs.find((run) => (getJsonString(run, 'display_title') ?? '').split(/[^\w-]+/).includes(id));
-    return { ok: true, value: matchingRun === undefined ? null : parseRunOutcome(matchingRun) };
+    return ok(matchingRun === undefined ? null : parseRunOutcome(matchingRun));
   };
 
   const pollRun = async (request: WorkflowRunRequest, run: WorkflowRun | null): Promise<WorkflowOutcome> => {
@@ -116,7 +116,7 @@ export const createWorkflowsClient = (options: WorkflowsOptions): Workflows => {
     return response.ok ? parseRunOutcome(response.value) : buildRequestFailedOutcome(response.problem);
   };
 
-  const { inputsOf: fetchDeclaredInputs, ...finder } = createWorkflowFinder(options);
+  const { fetchDeclaredInputs, ...finder } = createWorkflowFinder(options);
   const dispatch = createWorkflowDispatcher(call, fetchDeclaredInputs);
   /**
    * Maps each workflow file to the id of this job's last dispatch, if GitHub confirmed it. A request with a different
@@ -144,9 +144,13 @@ export const createWorkflowsClient = (options: WorkflowsOptions): Workflows => {
       return { kind: 'running', run: id === null ? null : toWorkflowRun(id), waitsFor: null };
     },
     cancel: async (request, run) => {
-      const lookup = run === null ? await pollRun(request, null) : { run };
-      if (!('run' in lookup) || lookup.run === null) return { kind: 'cancelled' };
-      const response = await call(`POST ${RUN_PATH}/cancel`, { run_id: lookup.run.id });
+      let runToCancel = run;
+      if (runToCancel === null) {
+        const outcome = await pollRun(request, null);
+        if (outcome.kind === 'running' || outcome.kind === 'over') runToCancel = outcome.run;
+      }
+      if (runToCancel === null) return { kind: 'cancelled' };
+      const response = await call(`POST ${RUN_PATH}/cancel`, { run_id: runToCancel.id });
       // GitHub returns 409 if the workflow run has already finished.
       return response.ok || response.problem.status === 409
         ? { kind: 'cancelled' }
@@ -187,7 +191,7 @@ const INVALID_REF = 'canary-rollout..nowhere';
 
 interface WorkflowFinder extends Pick<Workflows, 'find' | 'lack'> {
   /** Returns the inputs that the workflow declares on that branch or tag, or null if its file cannot be read. */
-  inputsOf(file: string, ref: string): Promise<readonly string[] | null>;
+  fetchDeclaredInputs(file: string, ref: string): Promise<readonly string[] | null>;
 }
 
 /** Creates the functions that inspect a workflow without starting it. */
@@ -196,14 +200,10 @@ const createWorkflowFinder = ({ client, repository, ref, parse }: WorkflowFinder
   const fetchContents = (path: string, gitRef: string): ReturnType<GitHubClient['call']> =>
     client.call('GET /repos/{owner}/{repo}/contents/{path}', { owner, repo, path, ref: gitRef });
 
-  /** Returns null if the workflow file does not exist on that branch or tag. */
-  const fetchWorkflowFile = async (
-    file: string,
-    gitRef: string,
-  ): Promise<{ readonly text: string } | null | GitHubProblem> => {
+  const fetchWorkflowText = async (file: string, gitRef: string): Promise<Result<string, GitHubProblem>> => {
     const response = await fetchContents(`${WORKFLOWS_FOLDER}/${file}`, gitRef);
-    if (!response.ok) return response.problem.kind === 'not-found' ? null : response.problem;
-    return { text: Buffer.from(getJsonString(response.value, 'content') ?? '', 'base64').toString('utf8') };
+    if (!response.ok) return response;
+    return ok(Buffer.from(getJsonString(response.value, 'content') ?? '', 'base64').toString('utf8'));
   };
 
   /**
@@ -219,40 +219,37 @@ const createWorkflowFinder = ({ client, repository, ref, parse }: WorkflowFinder
   };
 
   return {
-    inputsOf: async (file, gitRef) => {
-      const workflowFile = await fetchWorkflowFile(file, gitRef);
-      return workflowFile === null || 'kind' in workflowFile
-        ? null
-        : (parse(workflowFile.text)?.inputs?.map(({ name }) => name) ?? null);
+    fetchDeclaredInputs: async (file, gitRef) => {
+      const text = await fetchWorkflowText(file, gitRef);
+      if (!text.ok) return null;
+      return parse(text.value)?.inputs?.map(({ name }) => name) ?? null;
     },
     find: async (file) => {
       const [repositoryResponse, workflow] = await Promise.all([
         client.call('GET /repos/{owner}/{repo}', { owner, repo }),
         client.call('GET /repos/{owner}/{repo}/actions/workflows/{workflow_id}', { owner, repo, workflow_id: file }),
       ]);
-      const branch = repositoryResponse.ok ? getJsonString(repositoryResponse.value, 'default_branch') : null;
-      if (branch === null)
-        return {
-          kind: 'unknown',
-          why: repositoryResponse.ok
-            ? 'it has no default branch'
-            : describeWorkflowsProblem(repositoryResponse.problem),
-          ref,
-        };
+      if (!repositoryResponse.ok)
+        return { kind: 'unknown', why: describeWorkflowsProblem(repositoryResponse.problem), ref };
+      const branch = getJsonString(repositoryResponse.value, 'default_branch');
+      if (branch === null) return { kind: 'unknown', why: 'it has no default branch', ref };
       const isDisabled = workflow.ok && (getJsonString(workflow.value, 'state') ?? '').startsWith('disabled');
-      const defaultBranchFile = await fetchWorkflowFile(file, branch);
+      const defaultBranchText = await fetchWorkflowText(file, branch);
       // "This event will only trigger a workflow run if the workflow file exists on the default branch"
       // (github/docs@22c2c79, branch-requirement.md). If the token cannot read files, only the workflows API shows
       // whether it exists.
-      if (defaultBranchFile === null && !workflow.ok) return explainMissingWorkflow(branch, workflow.problem);
-      if (defaultBranchFile === null || 'kind' in defaultBranchFile)
+      if (!defaultBranchText.ok) {
+        const isFileMissing = defaultBranchText.problem.kind === 'not-found';
+        if (isFileMissing && !workflow.ok) return explainMissingWorkflow(branch, workflow.problem);
         return { kind: 'there', ref: branch, file: null, isDisabled };
-      const currentRefFile = ref === null || ref === branch ? null : await fetchWorkflowFile(file, ref);
-      const currentRefWorkflow =
-        currentRefFile === null || 'kind' in currentRefFile ? null : parse(currentRefFile.text);
-      return ref === null || currentRefWorkflow === null || currentRefWorkflow.inputs === null
-        ? { kind: 'there', ref: branch, file: parse(defaultBranchFile.text), isDisabled }
-        : { kind: 'there', ref, file: currentRefWorkflow, isDisabled };
+      }
+      if (ref !== null && ref !== branch) {
+        const currentRefText = await fetchWorkflowText(file, ref);
+        const currentRefWorkflow = currentRefText.ok ? parse(currentRefText.value) : null;
+        if (currentRefWorkflow !== null && currentRefWorkflow.inputs !== null)
+          return { kind: 'there', ref, file: currentRefWorkflow, isDisabled };
+      }
+      return { kind: 'there', ref: branch, file: parse(defaultBranchText.value), isDisabled };
     },
     lack: async (file) => {
       const response = await client.call('POST /repos/{owner}/{repo}/actions/workflows/{workflow_id}/dispatches', {

@@ -39,15 +39,12 @@ const buildRichTextBlock = (type: string, elements: readonly object[]): object =
   elements: [{ type, elements }],
 });
 
-const toSlackBlock = (block: NotificationBlock): object =>
-  block.kind === 'code'
-    ? buildRichTextBlock('rich_text_preformatted', [toSlackTextElement(createTextSpan(block.text))])
-    : buildRichTextBlock(
-        'rich_text_section',
-        mergeAdjacentTextSpans(block.lines.flatMap((line) => [createTextSpan('\n'), ...line]).slice(1)).map(
-          toSlackTextElement,
-        ),
-      );
+const toSlackBlock = (block: NotificationBlock): object => {
+  if (block.kind === 'code')
+    return buildRichTextBlock('rich_text_preformatted', [toSlackTextElement(createTextSpan(block.text))]);
+  const spans = block.lines.flatMap((line) => [createTextSpan('\n'), ...line]).slice(1);
+  return buildRichTextBlock('rich_text_section', mergeAdjacentTextSpans(spans).map(toSlackTextElement));
+};
 
 const MAX_BLOCKS = 50;
 

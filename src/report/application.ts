@@ -3,14 +3,13 @@ import { describeApplicationChanges, type PlannedApplication } from '../model/ap
 import { buildReportSection, type ReportSection } from './document.ts';
 import { inlineCode, inlineText, inlineTextToMarkdown, messageToInlineText } from './inline.ts';
 
-export const buildApplicationChangesSection = (plan: PlannedApplication | undefined): ReportSection | null =>
-  plan === undefined
-    ? null
-    : buildReportSection(null, [
-        describeApplicationChanges(plan)
-          .map((line) => `- ${inlineTextToMarkdown(inlineText`${messageToInlineText(line)}`)}`)
-          .join('\n') || null,
-      ]);
+export const buildApplicationChangesSection = (plan: PlannedApplication | undefined): ReportSection | null => {
+  if (plan === undefined) return null;
+  const lines = describeApplicationChanges(plan).map(
+    (line) => `- ${inlineTextToMarkdown(inlineText`${messageToInlineText(line)}`)}`,
+  );
+  return buildReportSection(null, [lines.join('\n')]);
+};
 
 export const INCOMPLETE_RELEASE_ADVICE = `**What to do.** ${inlineTextToMarkdown(
   inlineText`Stable has the new version and all traffic, and no rollout is open. Fix the cause and run the workflow again to apply the rest, or undo the release with ${inlineCode('command: rollback')}.`,

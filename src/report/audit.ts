@@ -13,19 +13,11 @@ const MAX_ACTOR_LENGTH = 120;
 const MAX_REFUSAL_LENGTH = 300;
 
 /** Lists every command that reached the rollout, with its time, its sender and the reason if it was refused. */
-export const buildCommandAuditSection = ({ asked, startedAt }: Rollout): ReportSection | null => {
-  const omittedCount = asked.length - LEADING_COMMANDS_SHOWN - TRAILING_COMMANDS_SHOWN;
-  const formatLines = (commands: readonly RecordedCommand[]): readonly string[] =>
-    commands.map((command) => formatCommandAuditLine(command, startedAt));
-  const lines =
-    omittedCount <= 0
-      ? formatLines(asked)
-      : [
-          ...formatLines(asked.slice(0, LEADING_COMMANDS_SHOWN)),
-          `- … ${omittedCount} omitted …`,
-          ...formatLines(asked.slice(-TRAILING_COMMANDS_SHOWN)),
-        ];
-  return buildReportSection(inlineText`Commands (${asked.length})`, [lines.length === 0 ? null : lines.join('\n')]);
+export const buildCommandAuditSection = ({ asked: commands, startedAt }: Rollout): ReportSection | null => {
+  const lines = commands.map((command) => formatCommandAuditLine(command, startedAt));
+  const omittedCount = commands.length - LEADING_COMMANDS_SHOWN - TRAILING_COMMANDS_SHOWN;
+  if (omittedCount > 0) lines.splice(LEADING_COMMANDS_SHOWN, omittedCount, `- … ${omittedCount} omitted …`);
+  return buildReportSection(inlineText`Commands (${commands.length})`, [lines.join('\n')]);
 };
 
 const formatCommandAuditLine = ({ at, name, by, refused }: RecordedCommand, startedAt: Ms): string => {

@@ -1,4 +1,3 @@
-import { markdownTable } from 'markdown-table';
 import type { Rollout } from '../model/rollout.ts';
 import { COMMENT_SIZE_LIMIT } from './document.ts';
 import { truncateWithEllipsis } from './escape.ts';
@@ -10,6 +9,7 @@ import {
   inlineText,
   inlineTextToMarkdown,
 } from './inline.ts';
+import { renderMarkdownTable, type TableColumn } from './markdown-table.ts';
 import { getOutcomeStatus } from './result.ts';
 import { ROLLBACK_DOCS_HINT } from './rollback.ts';
 import { type ReportSubject, wasRolloutAborted } from './subject.ts';
@@ -101,18 +101,25 @@ const renderReleaseStatusTable = (
   rows: readonly ReleaseStatusRow[],
   hasFullDetails: (row: ReleaseStatusRow) => boolean,
 ): string => {
-  const hasWaves = rows.some(({ wave }) => wave !== null && wave > 1);
-  const lines = rows.map((row) =>
-    [
-      inlineText`${RELEASE_STATUS_DISPLAY[row.standing].sign}`,
-      ...(hasWaves ? [inlineText`${row.wave ?? ''}`] : []),
-      inlineCode(row.name),
-      inlineText`${hasFullDetails(row) ? truncateWithEllipsis(row.text, 140) : RELEASE_STATUS_DISPLAY[row.standing].words}`,
-      (hasFullDetails(row) ? buildWorkflowRunLink(row.runUrl ?? '') : null) ?? EMPTY_INLINE_TEXT,
-    ].map(inlineTextToMarkdown),
-  );
-  const header = ['', ...(hasWaves ? ['Wave'] : []), column, 'Status', 'Report'];
-  return markdownTable([header, ...lines], { alignDelimiters: false });
+  const columns: TableColumn<ReleaseStatusRow>[] = [
+    { title: '', cell: (row) => inlineText`${RELEASE_STATUS_DISPLAY[row.standing].sign}` },
+    {
+      title: 'Wave',
+      isShown: rows.some(({ wave }) => wave !== null && wave > 1),
+      cell: (row) => inlineText`${row.wave ?? ''}`,
+    },
+    { title: column, cell: (row) => inlineCode(row.name) },
+    {
+      title: 'Status',
+      cell: (row) =>
+        inlineText`${hasFullDetails(row) ? truncateWithEllipsis(row.text, 140) : RELEASE_STATUS_DISPLAY[row.standing].words}`,
+    },
+    {
+      title: 'Report',
+      cell: (row) => (hasFullDetails(row) ? buildWorkflowRunLink(row.runUrl ?? '') : null) ?? EMPTY_INLINE_TEXT,
+    },
+  ];
+  return renderMarkdownTable(columns, rows);
 };
 
 const isFailedReleaseRow = ({ standing }: ReleaseStatusRow): boolean =>
@@ -145,14 +152,16 @@ export const renderSharedStatusComment = ({
   mixed,
 }: SharedCommentContent): string => {
   const isMixed = rows.some(isFailedReleaseRow) && rows.some(({ standing }) => standing === 'done');
-  const renderWithDetails = (hasFullDetails: (row: ReleaseStatusRow) => boolean): string =>
-    `${[
+  const renderWithDetails = (hasFullDetails: (row: ReleaseStatusRow) => boolean): string => {
+    const blocks = [
       `### ${inlineTextToMarkdown(headline)}`,
       inlineTextToMarkdown(inlineText`${inlineCode(subject)} · commit ${inlineCode(commit.slice(0, 7))}`),
       renderReleaseStatusTable(column, rows, hasFullDetails),
-      ...(isMixed ? [mixed] : []),
-      ...(rows.some(({ standing }) => standing === 'rolled-back') ? [ROLLBACK_DOCS_HINT] : []),
-    ].join('\n\n')}\n`;
+    ];
+    if (isMixed) blocks.push(mixed);
+    if (rows.some(({ standing }) => standing === 'rolled-back')) blocks.push(ROLLBACK_DOCS_HINT);
+    return `${blocks.join('\n\n')}\n`;
+  };
   const fittingText = [() => true, isFailedReleaseRow]
     .map(renderWithDetails)
     .find((text) => text.length <= COMMENT_SIZE_LIMIT.maximum);

@@ -72,11 +72,11 @@ export const renderControlCommandsHint = (rollout: Rollout): string | null => {
   const isWaiting = rollout.waits.some(({ kind }) => kind === 'paused' || kind === 'approval');
   const otherCommands = isWaiting ? (['resume', 'promote'] as const) : (['pause', 'promote'] as const);
   const kubectl = buildKubectlAnnotateCommand(target, 'abort');
-  const parts: readonly InlineText[] = [
+  const parts = [
     inlineText`To abort: ${describeWaysToSendCommand(rollout, 'abort')}`,
     ...otherCommands.map((command) => inlineText`${COMMAND_PURPOSES[command]}: ${inlineCode(command)}`),
-    ...(kubectl === null ? [] : [inlineText`to abort with kubectl: ${inlineCode(kubectl)}`]),
   ];
+  if (kubectl !== null) parts.push(inlineText`to abort with kubectl: ${inlineCode(kubectl)}`);
   return `<sub>${inlineTextToMarkdown(joinInlineText(parts, ' · '))}</sub>`;
 };
 
@@ -88,8 +88,10 @@ const COMMAND_PURPOSES = { pause: 'to pause', resume: 'to continue', promote: 't
  */
 export const renderPausedRolloutNextSteps = (rollout: Rollout): readonly string[] => {
   if (rollout.phase !== 'left') return [];
-  const { target } = rollout.plan;
-  const inputs = inlineText`${inlineCode(`deployment: ${target.deployment}`)}, ${inlineCode(`namespace: ${target.namespace}`)}, and the cluster${rollout.plan.metrics.length === 0 ? inlineText`` : inlineText` and ${inlineCode(rollout.plan.metrics.some(({ store }) => store !== undefined) ? 'store' : 'prometheus')}`} settings of the release`;
+  const { target, metrics } = rollout.plan;
+  const providerInput = metrics.some(({ store }) => store !== undefined) ? 'store' : 'prometheus';
+  const settings = metrics.length === 0 ? inlineText`cluster` : inlineText`cluster and ${inlineCode(providerInput)}`;
+  const inputs = inlineText`${inlineCode(`deployment: ${target.deployment}`)}, ${inlineCode(`namespace: ${target.namespace}`)}, and the ${settings} settings of the release`;
   const choices = rollout.committedAt === null ? PAUSED_COMMANDS : AWAITING_DEPLOY_COMMANDS;
   const lines = choices.map(
     ([command, purpose]) =>
@@ -99,11 +101,11 @@ export const renderPausedRolloutNextSteps = (rollout: Rollout): readonly string[
   const commands = choices
     .map(([command]) => (wouldAcceptCommand(rollout, command) ? buildKubectlAnnotateCommand(target, command) : null))
     .filter((line) => line !== null);
+  const nextSteps = `**What to do next** (the job needs ${inlineTextToMarkdown(inputs)}):\n${lines.join('\n')}`;
+  if (commands.length === 0) return [nextSteps];
   return [
-    `**What to do next** (the job needs ${inlineTextToMarkdown(inputs)}):\n${lines.join('\n')}`,
-    commands.length === 0
-      ? ''
-      : `With kubectl, run ${commands.length === 1 ? 'this command' : 'one of these commands'}. No job is running, so it takes effect at the next sweep or run.\n\n${toMarkdownCodeBlock(commands.join('\n'), 'sh')}`,
+    nextSteps,
+    `With kubectl, run ${commands.length === 1 ? 'this command' : 'one of these commands'}. No job is running, so it takes effect at the next sweep or run.\n\n${toMarkdownCodeBlock(commands.join('\n'), 'sh')}`,
   ];
 };
 

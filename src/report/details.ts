@@ -55,16 +55,14 @@ export const buildPodLogsSection = (
 
 /** A warning's first line is its text. Any further lines are a snippet to paste. */
 export const buildWarningsSection = (warnings: readonly string[]): ReportSection | null => {
-  const blocks = warnings.slice(0, MAX_WARNINGS_SHOWN).flatMap((warning) => {
+  const blocks: string[] = [];
+  for (const warning of warnings.slice(0, MAX_WARNINGS_SHOWN)) {
     const [text = '', ...snippet] = warning.trim().split('\n');
-    return [
-      `⚠️ ${inlineTextToMarkdown(messageToInlineText(text))}`,
-      ...(snippet.length === 0 ? [] : [renderAdviceSnippet(snippet.join('\n'))]),
-    ];
-  });
-  const overflowNote =
-    warnings.length > MAX_WARNINGS_SHOWN ? `and ${warnings.length - MAX_WARNINGS_SHOWN} more warnings` : null;
-  return buildReportSection(null, [...blocks, overflowNote]);
+    blocks.push(`⚠️ ${inlineTextToMarkdown(messageToInlineText(text))}`);
+    if (snippet.length > 0) blocks.push(renderAdviceSnippet(snippet.join('\n')));
+  }
+  if (warnings.length > MAX_WARNINGS_SHOWN) blocks.push(`and ${warnings.length - MAX_WARNINGS_SHOWN} more warnings`);
+  return buildReportSection(null, blocks);
 };
 
 /** Lists the pre-flight findings that are only informational. */
@@ -138,17 +136,17 @@ const describeMetricSettings = (spec: MetricSpec, judgement: PlannedAnalysis): I
   const noData = inlineText`. Missing data: ${inlineCode(`on-no-data: ${spec.onNoData}`)}.`;
   if (spec.kind !== 'measured')
     return inlineText`${describeSequentialTestSettings(spec, judgement)}${noData}${dryRunNote}`;
-  const limits = [
-    ...(spec.min === null ? [] : [`at least ${formatNumber(spec.min, spec.unit ?? '')}`]),
-    ...(spec.max === null ? [] : [`at most ${formatNumber(spec.max, spec.unit ?? '')}`]),
-    ...(spec.maxIncrease === null ? [] : [`at most ${formatNumber(spec.maxIncrease * 100, '%')} above stable`]),
-    ...(spec.maxDecrease === undefined ? [] : [`at most ${formatNumber(spec.maxDecrease * 100, '%')} below stable`]),
-  ].join(', ');
+  const formatValue = (value: number): string => formatNumber(value, spec.unit ?? '');
+  const limits: string[] = [];
+  if (spec.min !== null) limits.push(`at least ${formatValue(spec.min)}`);
+  if (spec.max !== null) limits.push(`at most ${formatValue(spec.max)}`);
+  if (spec.maxIncrease !== null) limits.push(`at most ${formatNumber(spec.maxIncrease * 100, '%')} above stable`);
+  if (spec.maxDecrease !== undefined) limits.push(`at most ${formatNumber(spec.maxDecrease * 100, '%')} below stable`);
   const toleranceText =
     spec.failedChecks === null
       ? `${spec.failureLimit} failed measurements tolerated`
       : `rolled back at failed check ${spec.failedChecks}`;
-  return inlineText`${inlineCode(spec.name)}: ${limits}, measured every ${formatDuration(spec.everyMs)}, ${toleranceText}${noData}${dryRunNote}`;
+  return inlineText`${inlineCode(spec.name)}: ${limits.join(', ')}, measured every ${formatDuration(spec.everyMs)}, ${toleranceText}${noData}${dryRunNote}`;
 };
 
 /**
@@ -160,18 +158,23 @@ const describeSequentialTestSettings = (spec: EvidenceSpec, judgement: PlannedAn
     spec.kind === 'counted'
       ? "the canary's error rate is compared with stable's"
       : `the canary's share of requests slower than ${bounds.map((bound) => formatNumber(bound, spec.unit ?? '')).join(', ')} is compared with stable's`;
-  const thresholdText = `Rollback threshold ${judgement.rollbackOdds}, tolerance ${tolerance}x`;
-  const limits = [
-    ...(spec.ceiling === null ? [] : [`ceiling ${formatRatio(spec.ceiling)}`]),
-    ...(spec.floor === null ? [] : [`floor ${formatRatio(spec.floor)}`]),
-  ].join(', ');
-  const historyText =
-    history === null
-      ? 'Stable had no history'
-      : `In the ${formatDuration(history.ms)} before the rollout, stable served ${formatNumber(history.requestsPerSecond, 'requests/s')}, ${formatRatio(history.failureRatio)} of them ${spec.kind === 'counted' ? 'failed' : 'slower'}`;
-  const overdispersion =
-    phi < 1.05 ? '' : `. Its failures come in bursts, so each counts as 1/${Number(phi.toPrecision(2))}`;
-  return inlineText`${inlineCode(spec.name)}: ${comparisonText}. ${thresholdText}${limits === '' ? '' : `, ${limits}`}. ${historyText}${overdispersion}${learns === true ? '. The burst size is estimated during the rollout' : ''}`;
+
+  const limits = [`Rollback threshold ${judgement.rollbackOdds}`, `tolerance ${tolerance}x`];
+  if (spec.ceiling !== null) limits.push(`ceiling ${formatRatio(spec.ceiling)}`);
+  if (spec.floor !== null) limits.push(`floor ${formatRatio(spec.floor)}`);
+
+  const sentences = [comparisonText, limits.join(', ')];
+  if (history === null) sentences.push('Stable had no history');
+  else
+    sentences.push(
+      `In the ${formatDuration(history.ms)} before the rollout, stable served ${formatNumber(history.requestsPerSecond, 'requests/s')}, ${formatRatio(history.failureRatio)} of them ${spec.kind === 'counted' ? 'failed' : 'slower'}`,
+    );
+  if (phi >= 1.05) sentences.push(`Its failures come in bursts, so each counts as 1/${Number(phi.toPrecision(2))}`);
+  if (learns === true) sentences.push('The burst size is estimated during the rollout');
+  return inlineText`${inlineCode(spec.name)}: ${joinInlineText(
+    sentences.map((sentence) => inlineText`${sentence}`),
+    '. ',
+  )}`;
 };
 
 const renderMetricResultsByStep = (rollout: Rollout, spec: MetricSpec): string | null => {
@@ -186,24 +189,23 @@ const renderMetricResultsByStep = (rollout: Rollout, spec: MetricSpec): string |
 const describeAffectedResources = (rollout: Rollout): InlineText => {
   const { target } = rollout.plan;
   const { canary, updatesStable } = getWorkloadKind(target);
-  const [isCanaryCreated, stable] = [canary === 'created', updatesStable ? [target.deployment] : []];
-  const createdResources = [
-    ...(isCanaryCreated ? [`Deployment ${target.namespace}/${target.canaryDeployment}`] : []),
-    ...(target.canaryService === null ? [] : [`Service ${target.namespace}/${target.canaryService}`]),
-    ...[...(target.made ?? []), ...listPreviewObjectRefs(target)].map(formatObjectRef),
-  ];
-  const existingCanary = canary !== 'borrowed' ? [] : [`Deployment ${target.namespace}/${target.canaryDeployment}`];
-  const modifiedResources = [
-    ...stable.map((name) => `Deployment ${target.namespace}/${name}`),
-    ...existingCanary,
-    ...target.routes.map(formatObjectRef),
-  ];
+  const canaryDeployment = `Deployment ${target.namespace}/${target.canaryDeployment}`;
+
+  const createdResources: string[] = [];
+  if (canary === 'created') createdResources.push(canaryDeployment);
+  if (target.canaryService !== null) createdResources.push(`Service ${target.namespace}/${target.canaryService}`);
+  for (const ref of [...(target.made ?? []), ...listPreviewObjectRefs(target)])
+    createdResources.push(formatObjectRef(ref));
+
+  const modifiedResources: string[] = [];
+  if (updatesStable) modifiedResources.push(`Deployment ${target.namespace}/${target.deployment}`);
+  if (canary === 'borrowed') modifiedResources.push(canaryDeployment);
+  modifiedResources.push(...target.routes.map(formatObjectRef));
+
   const formatList = (names: readonly string[]): InlineText => joinInlineText(names.map(inlineCode), ', ');
-  const createdText =
-    createdResources.length === 0
-      ? inlineText``
-      : inlineText`Resources created by the rollout: ${formatList(createdResources)}. `;
-  return inlineText`${createdText}Existing resources that it may modify: ${formatList(modifiedResources)}.`;
+  const modifiedText = inlineText`Existing resources that it may modify: ${formatList(modifiedResources)}.`;
+  if (createdResources.length === 0) return modifiedText;
+  return inlineText`Resources created by the rollout: ${formatList(createdResources)}. ${modifiedText}`;
 };
 
 /** Shows the run's saved log entries with their times. */

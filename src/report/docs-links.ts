@@ -32,10 +32,10 @@ const MARKDOWN_TOKEN_PATTERN = new RegExp(
   'gm',
 );
 
-export const withDocsLinks = (markdown: string, actionUrl: string | null): string =>
-  actionUrl === null
-    ? markdown
-    : markdown.replace(MARKDOWN_TOKEN_PATTERN, (token, _fence, quotedPath?: string, barePath?: string) => {
-        const page = quotedPath ?? barePath;
-        return page === undefined ? token : `[${page}](${actionUrl}/${page})`;
-      });
+export const withDocsLinks = (markdown: string, actionUrl: string | null): string => {
+  if (actionUrl === null) return markdown;
+  return markdown.replace(MARKDOWN_TOKEN_PATTERN, (token, _fence, quotedPath?: string, barePath?: string) => {
+    const page = quotedPath ?? barePath;
+    return page === undefined ? token : `[${page}](${actionUrl}/${page})`;
+  });
+};

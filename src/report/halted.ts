@@ -73,24 +73,25 @@ const formatAnnotationRestoreArgument = (field: PinnedField): string =>
  * is not safe to paste is null.
  */
 const buildAutoscalerRestoreCommands = (target: Target): readonly (string | null)[] => {
-  const { autoscaler } = target;
-  if (autoscaler === null) return [];
-  const { ref, fields } = autoscaler;
-  const annotations = fields.filter(isAnnotationField);
-  const spec = fields.filter((field) => !isAnnotationField(field));
-  const isSafe = isShellSafeResourceName(ref.name) && spec.every(({ was }) => was === null || typeof was === 'number');
+  if (target.autoscaler === null) return [];
+  const { ref, fields } = target.autoscaler;
   const object = `${ref.plural}.${getApiGroup(ref)}/${ref.name}`;
-  const patch = JSON.stringify({
-    spec: Object.fromEntries(spec.map((field) => [getAutoscalerFieldName(field), field.was])),
-  });
-  const line = isSafe ? buildKubectlCommand(target, 'patch', object) : null;
-  return [
-    ...(spec.length === 0 ? [] : [line === null ? null : `${line} --type merge -p '${patch}'`]),
-    ...annotations.map((field) => {
-      const command = buildKubectlCommand(target, 'annotate', object, formatAnnotationRestoreArgument(field));
-      return command === null ? null : `${command} --overwrite`;
-    }),
-  ];
+  const commands: (string | null)[] = [];
+
+  const specFields = fields.filter((field) => !isAnnotationField(field));
+  if (specFields.length > 0) {
+    const isSafe =
+      isShellSafeResourceName(ref.name) && specFields.every(({ was }) => was === null || typeof was === 'number');
+    const spec = Object.fromEntries(specFields.map((field) => [getAutoscalerFieldName(field), field.was]));
+    const command = isSafe ? buildKubectlCommand(target, 'patch', object) : null;
+    commands.push(command === null ? null : `${command} --type merge -p '${JSON.stringify({ spec })}'`);
+  }
+
+  for (const field of fields.filter(isAnnotationField)) {
+    const command = buildKubectlCommand(target, 'annotate', object, formatAnnotationRestoreArgument(field));
+    commands.push(command === null ? null : `${command} --overwrite`);
+  }
+  return commands;
 };
 
 /** Lists the objects that the router created, as arguments for `kubectl delete`. */
@@ -299,36 +300,39 @@ const buildManualUndoGroups = (rollout: Rollout): readonly (string | null)[] => 
   const revertStableGroup = buildRevertStableGroup(rollout);
   // If stable cannot be reverted first, the remaining commands would delete the only version that serves traffic.
   if (revertStableGroup === null && !isStableStillOnOldVersion(rollout)) return [];
-  const { canaryDeployment, canaryService, deployment, routes } = rollout.plan.target;
   const { target } = rollout.plan;
-  const { pair } = target;
-  const objects = [
-    ...(pair === null ? [`deployment/${canaryDeployment}`] : []),
-    ...(canaryService === null ? [] : [`service/${canaryService}`]),
-    ...listCanaryCopyResources(target),
-  ];
-  const restoreCommands = pair === null ? [] : buildCanaryRestoreCommands(target, pair);
-  const state = buildStateObjectName(deployment);
   return [
     revertStableGroup,
-    formatShellCommandGroup(getReturnTrafficTitle(target), [
-      ...routes.map((route) =>
-        buildKubectlCommand(
-          { ...target, namespace: route.namespace },
-          'edit',
-          formatKubectlResourceType(route),
-          route.name,
-        ),
-      ),
-      ...listRouterCreatedResources(target).map((word) => buildKubectlCommand(target, 'delete', word)),
-    ]),
-    formatShellCommandGroup('Clean up once the canary gets no more requests', [
-      ...restoreCommands,
-      ...(objects.length === 0 ? [] : [buildKubectlCommand(target, 'delete', ...objects)]),
-      ...buildAutoscalerRestoreCommands(target),
-      buildKubectlCommand(target, 'delete', `configmap/${state}`, `lease/${state}`),
-    ]),
+    formatShellCommandGroup(getReturnTrafficTitle(target), buildReturnTrafficCommands(target)),
+    formatShellCommandGroup('Clean up once the canary gets no more requests', buildCleanupCommands(target)),
   ];
+};
+
+const buildReturnTrafficCommands = (target: Target): readonly (string | null)[] => [
+  ...target.routes.map((route) =>
+    buildKubectlCommand(
+      { ...target, namespace: route.namespace },
+      'edit',
+      formatKubectlResourceType(route),
+      route.name,
+    ),
+  ),
+  ...listRouterCreatedResources(target).map((resource) => buildKubectlCommand(target, 'delete', resource)),
+];
+
+const buildCleanupCommands = (target: Target): readonly (string | null)[] => {
+  const commands: (string | null)[] = [];
+  const resourcesToDelete: string[] = [];
+  if (target.pair === null) resourcesToDelete.push(`deployment/${target.canaryDeployment}`);
+  else commands.push(...buildCanaryRestoreCommands(target, target.pair));
+  if (target.canaryService !== null) resourcesToDelete.push(`service/${target.canaryService}`);
+  resourcesToDelete.push(...listCanaryCopyResources(target));
+  if (resourcesToDelete.length > 0) commands.push(buildKubectlCommand(target, 'delete', ...resourcesToDelete));
+
+  commands.push(...buildAutoscalerRestoreCommands(target));
+  const stateName = buildStateObjectName(target.deployment);
+  commands.push(buildKubectlCommand(target, 'delete', `configmap/${stateName}`, `lease/${stateName}`));
+  return commands;
 };
 
 const formatKubectlResourceType = ({ plural, apiVersion }: ObjectRef): string =>
@@ -401,15 +405,15 @@ const describeHaltedRevisionState = (rollout: Rollout, { stable, title }: Revisi
     wouldAcceptCommand(rollout, command)
       ? inlineText`a job with ${inlineCode(`command: ${command}`)} and ${inlineCode(`deployment: ${target.deployment}`)}`
       : inlineText`a job with ${inlineCode('command: sweep')}`;
-  return rollout.committedAt === null
-    ? [
-        inlineText`${inlineCode(stable)} is safe to use, and traffic is pinned to it by name. The ${title} may still have the new version, so do not route traffic to the latest revision.`,
-        inlineText`After fixing the cause, run ${describeJob('abort')}, or rerun the workflow. Both deploy the old version again, and restore the original traffic block once it is ready.`,
-      ]
-    : [
-        inlineText`${inlineCode(target.canaryDeployment)} serves all traffic, pinned by name. Only the original traffic block still has to be restored.`,
-        inlineText`After fixing the cause, run ${describeJob('promote')}, or rerun the workflow.`,
-      ];
+  if (rollout.committedAt === null)
+    return [
+      inlineText`${inlineCode(stable)} is safe to use, and traffic is pinned to it by name. The ${title} may still have the new version, so do not route traffic to the latest revision.`,
+      inlineText`After fixing the cause, run ${describeJob('abort')}, or rerun the workflow. Both deploy the old version again, and restore the original traffic block once it is ready.`,
+    ];
+  return [
+    inlineText`${inlineCode(target.canaryDeployment)} serves all traffic, pinned by name. Only the original traffic block still has to be restored.`,
+    inlineText`After fixing the cause, run ${describeJob('promote')}, or rerun the workflow.`,
+  ];
 };
 
 /** Renders the advice for a halted rollout of revisions, which has no second Deployment to clean up. */
@@ -426,9 +430,7 @@ const renderHaltedRevisionAdvice = (rollout: Rollout, strategy: RevisionStrategy
     .map((command) => buildKubectlAnnotateCommand(target, command));
   // At most one of the two commands is accepted here.
   const commands = [...inspectLines.map((line) => (line === null ? null : `${line} -o yaml`)), ...annotateCommands];
-  const isSafe = commands.every((line): line is string => line !== null);
-  return [
-    `**What to do.** ${first}\n${rest.map((line) => `- ${line}`).join('\n')}`,
-    ...(isSafe ? [toMarkdownCodeBlock(commands.join('\n'), 'sh')] : []),
-  ];
+  const advice = `**What to do.** ${first}\n${rest.map((line) => `- ${line}`).join('\n')}`;
+  if (commands.includes(null)) return [advice];
+  return [advice, toMarkdownCodeBlock(commands.join('\n'), 'sh')];
 };

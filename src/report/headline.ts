@@ -1,3 +1,4 @@
+import { hasTooManyFalsePositives } from '../analysis/backtest.ts';
 import type { RollbackCause, RollbackRisk } from '../findings/finding.ts';
 import { hasPosition } from '../findings/position.ts';
 import { getRollbackRisk } from '../findings/rollback-risk.ts';
@@ -105,12 +106,13 @@ const findMainPlanWarning = ({ plan, foresight, findings }: PlanDetails): string
   const { placebo = null, metrics = [] } = foresight ?? {};
   const decidingMetrics = metrics.filter(({ dryRun }) => !dryRun);
   if (plan.metrics.length === 0 && !plan.engine && !plan.load) return 'but only pod readiness is checked';
-  if (placebo?.kind === 'replayed' && 30 * placebo.rolledBack > placebo.releases)
+  if (placebo?.kind === 'replayed' && hasTooManyFalsePositives(placebo.rolledBack, placebo.releases))
     return 'but the backtest shows too many false positives';
   if (decidingMetrics.length > 0 && decidingMetrics.every((metric) => metric.kind === 'known' && metric.cost === null))
     return 'but not even a total failure would be detected';
   const warnings = findings.filter(({ severity }) => severity === 'warning').length;
-  return warnings === 0 ? null : `with ${warnings === 1 ? '1 warning' : `${warnings} warnings`}`;
+  if (warnings === 0) return null;
+  return warnings === 1 ? 'with 1 warning' : `with ${warnings} warnings`;
 };
 
 const RISK_TEXTS: Readonly<Record<RollbackCause, string>> = {
@@ -325,21 +327,25 @@ const buildFinishedHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const deployment = formatPlanDeployment(rollout.plan);
   const { to } = formatOldAndNewVersion(rollout.plan);
   const durationText = formatDuration(getRolloutElapsedMs(rollout, now));
-  const weight = rollout.committedAt === null ? (getLatestStepRecord(rollout)?.weight ?? null) : ALL_TRAFFIC;
-  const at =
-    weight === null || rollout.traffic.firstAt === null
-      ? inlineText`after ${durationText}, before it had traffic`
-      : inlineText`${isCountingCohortTraffic(rollout) ? 'on the cohort' : `at ${formatWeight(weight)}`} after ${durationText}`;
   switch (rollout.phase) {
     case 'promoted':
       return inlineText`🟢 ${deployment}: ${to} serves ${formatAllTrafficPhrase(rollout)} · ${durationText}${formatSkippedStepsSuffix(rollout)}${formatNotAnalysedSuffix(rollout)}`;
     case 'rolled-back':
-      return buildRolledBackHeadline(rollout, at, now);
+      return buildRolledBackHeadline(rollout, describeRollbackMoment(rollout, durationText), now);
     case 'left':
       return buildPausedHeadline(rollout, now);
     default:
       return inlineText`⛔ ${deployment}: halted${rollout.committedAt === null ? '' : ' while promoting'}: ${describeTrafficSplit(rollout)}${formatReasonSuffix(rollout, now)}`;
   }
+};
+
+/** Describes how far the rollout had come when it was rolled back, such as `at 20% after 3m`. */
+const describeRollbackMoment = (rollout: Rollout, durationText: string): InlineText => {
+  const weight = rollout.committedAt === null ? (getLatestStepRecord(rollout)?.weight ?? null) : ALL_TRAFFIC;
+  if (weight === null || rollout.traffic.firstAt === null)
+    return inlineText`after ${durationText}, before it had traffic`;
+  const share = isCountingCohortTraffic(rollout) ? 'on the cohort' : `at ${formatWeight(weight)}`;
+  return inlineText`${share} after ${durationText}`;
 };
 
 /** Flags a release that was promoted without any analysed step, which `on-no-data: ignore` allows. */
@@ -407,12 +413,13 @@ const buildFirstReleaseHeadline = (
   cluster: string | null,
 ): InlineText => {
   const deployment = formatDeploymentInCluster(subject.deployment, cluster);
-  if (application !== undefined && application.isFirst !== true)
-    return status === 'planned'
-      ? inlineText`⚪ ${deployment}: plan: its pods do not change, so the rest would be applied without a canary; nothing was changed`
-      : status === 'promoted'
-        ? inlineText`🟢 ${deployment}: applied without a canary, because its pods do not change`
-        : inlineText`${FIRST_RELEASE_ICONS[status]} ${deployment}: ${formatReasonClause(reason, now)}`;
+  if (application !== undefined && application.isFirst !== true) {
+    if (status === 'planned')
+      return inlineText`⚪ ${deployment}: plan: its pods do not change, so the rest would be applied without a canary; nothing was changed`;
+    if (status === 'promoted')
+      return inlineText`🟢 ${deployment}: applied without a canary, because its pods do not change`;
+    return inlineText`${FIRST_RELEASE_ICONS[status]} ${deployment}: ${formatReasonClause(reason, now)}`;
+  }
   if (status === 'planned')
     return inlineText`⚪ ${deployment}: plan: it does not exist yet and would be created without canary analysis; nothing was changed`;
   if (status === 'promoted')

@@ -41,9 +41,8 @@ export const buildOtherClusterSection = (reports: readonly OtherClusterReport[])
 
 /** Formats the warning about another cluster's report for the job log, which cannot show Markdown links. */
 export const formatOtherClusterWarning = (report: OtherClusterReport): string => {
-  const place =
-    report.kind === 'status'
-      ? `has the commit status \`${report.taken}\`; this one's is \`${report.own}\``
-      : `has its own comment${report.url === null ? '' : `: ${report.url}`}`;
+  let place = 'has its own comment';
+  if (report.kind === 'status') place = `has the commit status \`${report.taken}\`; this one's is \`${report.own}\``;
+  else if (report.url !== null) place += `: ${report.url}`;
   return `${report.deployment} ${OTHER_CLUSTER_TEXT}. The other release ${place}. To tell them apart, name each cluster in its workflow: \`cluster-name: NAME\``;
 };

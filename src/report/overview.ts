@@ -1,6 +1,5 @@
 // Builds the report of the `status` and `sweep` commands.
 
-import { markdownTable } from 'markdown-table';
 import { withRuleId } from '../findings/finding.ts';
 import type { RolloutEntry, RunOutcome } from '../model/outcome.ts';
 import type { Rollout, Wait } from '../model/rollout.ts';
@@ -15,11 +14,11 @@ import {
   type InlineText,
   inlineCode,
   inlineText,
-  inlineTextToMarkdown,
   joinInlineText,
   linkWorkflowRunsInMessage,
   messageToInlineText,
 } from './inline.ts';
+import { renderMarkdownTable, type TableColumn } from './markdown-table.ts';
 import { formatIsoTimestamp, formatUtcTimeToMinute } from './numbers.ts';
 import { ROLLBACK_DOCS_HINT } from './rollback.ts';
 import {
@@ -74,7 +73,7 @@ export const buildOpenRolloutsOutput = (entries: readonly RolloutEntry[]): reado
       deployment,
       ...(cluster === undefined ? {} : { cluster }),
       id: rollout?.plan.target.rolloutId ?? null,
-      phase: rollout === null ? null : rollout.phase === 'left' ? 'paused' : rollout.phase,
+      phase: rollout?.phase === 'left' ? 'paused' : (rollout?.phase ?? null),
       weight: newVersionShare === null ? null : newVersionShare / 100,
       step: rollout === null ? null : rollout.step + 1,
       steps: rollout === null ? null : rollout.plan.steps.length,
@@ -149,47 +148,33 @@ export const buildRolloutOverviewSections = (
   now: Ms,
 ): readonly (ReportSection | null)[] => {
   if (rollouts.length === 0) return [];
-  const rankByUrgency = (entry: RolloutEntry): number =>
-    entry.failed ? 0 : isRolloutOrphaned(entry) || entry.rollout?.phase === 'halted' ? 1 : 2;
-  const sortedEntries = [...rollouts].sort((a, b) => rankByUrgency(a) - rankByUrgency(b));
-  const hasNotes = sortedEntries.some(({ note }) => note !== null);
-  const header = [
-    '',
-    'Deployment',
-    'Status',
-    'Weight',
-    'Step',
-    'Version',
-    'Run',
-    ...(hasNotes ? ['Action taken'] : []),
+  const columns: TableColumn<RolloutEntry>[] = [
+    { title: '', align: 'center', cell: (entry) => inlineText`${getRolloutStatusIcon(entry)}` },
+    { title: 'Deployment', align: 'left', cell: formatDeploymentCell },
+    { title: 'Status', align: 'left', cell: (entry) => describeRolloutPhase(entry, now) },
+    { title: 'Weight', align: 'right', cell: ({ rollout }) => formatWeightCell(rollout) },
+    { title: 'Step', align: 'right', cell: ({ rollout }) => formatStepCell(rollout) },
+    { title: 'Version', align: 'left', cell: ({ rollout }) => formatVersionChangeCell(rollout) },
+    { title: 'Run', align: 'left', cell: (entry) => describeRolloutOwner(entry, now) },
+    {
+      title: 'Action taken',
+      align: 'left',
+      isShown: rollouts.some(({ note }) => note !== null),
+      cell: ({ note }) => (note === null ? EMPTY_INLINE_TEXT : messageToInlineText(note)),
+    },
   ];
-  const rows = sortedEntries
-    .slice(0, MAX_TABLE_ROWS)
-    .map((entry) =>
-      [
-        inlineText`${getRolloutStatusIcon(entry)}`,
-        formatDeploymentCell(entry),
-        describeRolloutPhase(entry, now),
-        formatWeightCell(entry.rollout),
-        formatStepCell(entry.rollout),
-        formatVersionChangeCell(entry.rollout),
-        describeRolloutOwner(entry, now),
-        ...(hasNotes ? [entry.note === null ? EMPTY_INLINE_TEXT : messageToInlineText(entry.note)] : []),
-      ].map(inlineTextToMarkdown),
-    );
-  const overflowNote =
-    sortedEntries.length > MAX_TABLE_ROWS ? `and ${sortedEntries.length - MAX_TABLE_ROWS} more` : null;
-  const align = ['c', 'l', 'l', 'r', 'r', 'l', 'l', ...(hasNotes ? ['l'] : [])];
-  const handOverNote = reason.code === 'handed-over' ? 'The report of that run shows the outcome.' : null;
-  const rollbackHint = rollouts.some(({ rollout }) => rollout?.phase === 'rolled-back') ? ROLLBACK_DOCS_HINT : null;
-  return [
-    buildReportSection(null, [
-      markdownTable([header, ...rows], { align, alignDelimiters: false }),
-      overflowNote,
-      handOverNote,
-      rollbackHint,
-    ]),
-  ];
+  const shownEntries = rollouts.toSorted((a, b) => rankByUrgency(a) - rankByUrgency(b)).slice(0, MAX_TABLE_ROWS);
+  const blocks = [renderMarkdownTable(columns, shownEntries)];
+  if (rollouts.length > MAX_TABLE_ROWS) blocks.push(`and ${rollouts.length - MAX_TABLE_ROWS} more`);
+  if (reason.code === 'handed-over') blocks.push('The report of that run shows the outcome.');
+  if (rollouts.some(({ rollout }) => rollout?.phase === 'rolled-back')) blocks.push(ROLLBACK_DOCS_HINT);
+  return [buildReportSection(null, blocks)];
+};
+
+const rankByUrgency = (entry: RolloutEntry): number => {
+  if (entry.failed) return 0;
+  if (isRolloutOrphaned(entry) || entry.rollout?.phase === 'halted') return 1;
+  return 2;
 };
 
 const formatDeploymentCell = ({ namespace, deployment, rollout }: RolloutEntry): InlineText => {
@@ -260,9 +245,7 @@ const describeProgressingStatus = (rollout: Rollout, now: Ms): InlineText => {
     case 'paused':
       return inlineText`paused ${formatPausedBy(wait.by)}${formatDeadlineSuffix(rollout, now)}`;
     case 'approval': {
-      const { approvers } = rollout.plan.conduct.approval;
-      const approversText =
-        approvers.length === 0 ? '' : ` by ${approvers.slice(0, 5).join(', ')}${approvers.length > 5 ? ', …' : ''}`;
+      const approversText = formatApproversSuffix(rollout.plan.conduct.approval.approvers);
       return inlineText`waiting for approval${approversText}${formatDeadlineSuffix(rollout, now)}`;
     }
     case 'no-data':
@@ -272,6 +255,15 @@ const describeProgressingStatus = (rollout: Rollout, now: Ms): InlineText => {
     case undefined:
       return inlineText`holding the weight`;
   }
+};
+
+const MAX_APPROVERS_SHOWN = 5;
+
+const formatApproversSuffix = (approvers: readonly string[]): string => {
+  if (approvers.length === 0) return '';
+  const names = approvers.slice(0, MAX_APPROVERS_SHOWN);
+  if (approvers.length > MAX_APPROVERS_SHOWN) names.push('…');
+  return ` by ${names.join(', ')}`;
 };
 
 const formatPauseSuffix = (rollout: Rollout, now: Ms): InlineText =>

@@ -1,4 +1,5 @@
 import { markdownTable } from 'markdown-table';
+import { hasTooManyFalsePositives } from '../analysis/backtest.ts';
 import {
   computeMinHoldForProviderDelay,
   findAwaitedMetricsProvider,
@@ -20,7 +21,7 @@ import type {
 import type { PeakResources, PlanDetails } from '../model/outcome.ts';
 import { getStaticPlaceholderValues } from '../model/placeholder-names.ts';
 import { findPlaceholders } from '../model/placeholders.ts';
-import type { Plan, Target } from '../model/plan.ts';
+import type { Plan, PlannedStep, Target } from '../model/plan.ts';
 import { findStableTrafficCause } from '../model/serving.ts';
 import type { CountedSpec, LatencySpec, MeasuredSpec, MetricSpec } from '../model/spec.ts';
 import { getWorkloadKind } from '../model/workload-kind.ts';
@@ -50,6 +51,7 @@ import {
   joinInlineText,
 } from './inline.ts';
 import { describePlannedLoad } from './load.ts';
+import { renderMarkdownTable, type TableColumn } from './markdown-table.ts';
 import { formatMetricValue } from './numbers.ts';
 import { describeDirectScraping, describePlannedPodHealthCheck } from './pod-diagnostics.ts';
 import { describePlannedPreview } from './preview.ts';
@@ -75,27 +77,26 @@ const hasMetricHistory = (metric: MetricForecast): metric is MetricWithHistory =
 const buildForecastSections = (plan: Plan, forecast: Forecast | null): readonly (ReportSection | null)[] => {
   if (forecast === null) return [];
   const metricsWithHistory = forecast.metrics.filter(hasMetricHistory);
+  const hasHistory = metricsWithHistory.length > 0;
   const historyLength = formatHistoryLength(Math.max(0, ...metricsWithHistory.map(({ ms }) => ms)));
-  const title =
-    metricsWithHistory.length === 0
-      ? inlineText`No history to forecast from`
-      : inlineText`Forecast from the last ${historyLength} of stable`;
+  const title = hasHistory
+    ? inlineText`Forecast from the last ${historyLength} of stable`
+    : inlineText`No history to forecast from`;
+
+  const lines: InlineText[] = [];
+  if (forecast.placebo !== null) lines.push(...describeBacktestResult(forecast.placebo, metricsWithHistory));
+  for (const metric of forecast.metrics.slice(0, MAX_LISTED_METRICS))
+    lines.push(describeMetricForecast(metric, forecast));
   const omittedCount = forecast.metrics.length - MAX_LISTED_METRICS;
-  const lines: readonly InlineText[] = [
-    ...(forecast.placebo === null ? [] : describeBacktestResult(forecast.placebo, metricsWithHistory)),
-    ...forecast.metrics.slice(0, MAX_LISTED_METRICS).map((metric) => describeMetricForecast(metric, forecast)),
-    ...(omittedCount > 0 ? [inlineText`${omittedCount} more metrics are not listed.`] : []),
+  if (omittedCount > 0) lines.push(inlineText`${omittedCount} more metrics are not listed.`);
+
+  const blocks = [
+    inlineTextToMarkdown(boldText(title)),
+    lines.map((line) => `- ${inlineTextToMarkdown(line)}`).join('\n'),
   ];
-  return [
-    buildReportSection(null, [
-      inlineTextToMarkdown(boldText(title)),
-      lines.map((line) => `- ${inlineTextToMarkdown(line)}`).join('\n'),
-      ...(metricsWithHistory.length === 0
-        ? []
-        : [renderDetectionTable(metricsWithHistory), renderDetectionTableLegend(metricsWithHistory)]),
-      forecast.advice.map((advice) => `💡 ${inlineTextToMarkdown(describeForecastAdvice(plan, advice))}`).join('\n\n'),
-    ]),
-  ];
+  if (hasHistory) blocks.push(renderDetectionTable(metricsWithHistory), renderDetectionTableLegend(metricsWithHistory));
+  for (const advice of forecast.advice) blocks.push(`💡 ${inlineTextToMarkdown(describeForecastAdvice(plan, advice))}`);
+  return [buildReportSection(null, blocks)];
 };
 
 // --- False positives --------------------------------------------------------------
@@ -112,7 +113,7 @@ const describeBacktestResult = (
     ];
   const { releases, rolledBack, held, pods, windowMs } = backtest;
   const method = `each of ${pods} pods in turn as the canary, for ${formatDuration(windowMs)} at a time`;
-  const isTooMany = 30 * rolledBack > releases;
+  const isTooMany = hasTooManyFalsePositives(rolledBack, releases);
   const result = inlineText`${rolledBack} of ${formatCount(releases)} A/A runs would have been rolled back`;
   const resultText = isTooMany ? inlineText`${boldText(result)} (more than 1 in 30)` : result;
   const smallSampleNote =
@@ -124,10 +125,9 @@ const describeBacktestResult = (
   );
   const failedMetricsNote =
     metricTexts.length === 0 ? inlineText`` : inlineText` Failed metrics: ${joinInlineText(metricTexts, ', ')}.`;
-  return [
-    inlineText`${isTooMany ? '⚠️ ' : ''}Backtest: ${resultText}, and ${held} more held temporarily (${method}).${failedMetricsNote}${smallSampleNote}`,
-    ...(isTooMany ? [describeBacktestRemedies(backtest.remedies, metricsWithHistory)] : []),
-  ];
+  const summary = inlineText`Backtest: ${resultText}, and ${held} more held temporarily (${method}).${failedMetricsNote}${smallSampleNote}`;
+  if (!isTooMany) return [summary];
+  return [inlineText`⚠️ ${summary}`, describeBacktestRemedies(backtest.remedies, metricsWithHistory)];
 };
 
 const describeBacktestRemedies = (
@@ -250,17 +250,13 @@ const formatDetectionCell = (detections: readonly Detection[]): string => {
   const smaller = detections.slice(0, reliable === undefined ? detections.length : detections.indexOf(reliable));
   const possible = smaller.find(({ ms }) => ms !== null);
   const missed = smaller.findLast(({ ms }) => ms === null);
-  return [
-    reliable === undefined ? null : `${formatRegressionFactor(reliable.worse)} in ${formatDuration(reliable.ms ?? 0)}`,
-    possible === undefined ? null : `${formatRegressionFactor(possible.worse)} maybe`,
-    missed === undefined
-      ? null
-      : missed.worse === 'all'
-        ? 'not even a total failure'
-        : `${formatRegressionFactor(missed.worse)} missed`,
-  ]
-    .filter((part) => part !== null)
-    .join(', ');
+  const clauses: string[] = [];
+  if (reliable !== undefined)
+    clauses.push(`${formatRegressionFactor(reliable.worse)} in ${formatDuration(reliable.ms ?? 0)}`);
+  if (possible !== undefined) clauses.push(`${formatRegressionFactor(possible.worse)} maybe`);
+  if (missed?.worse === 'all') clauses.push('not even a total failure');
+  else if (missed !== undefined) clauses.push(`${formatRegressionFactor(missed.worse)} missed`);
+  return clauses.join(', ');
 };
 
 const formatRegressionFactor = (factor: RegressionFactor): string =>
@@ -268,10 +264,8 @@ const formatRegressionFactor = (factor: RegressionFactor): string =>
 
 const renderDetectionTableLegend = (metricsWithHistory: readonly MetricWithHistory[]): string => {
   const omittedCount = metricsWithHistory.length - MAX_METRIC_COLUMNS;
-  const overflowNote =
-    omittedCount > 0
-      ? ` ${omittedCount} more ${omittedCount === 1 ? 'metric is' : 'metrics are'} analysed but not in this table.`
-      : '';
+  const omittedText = omittedCount === 1 ? '1 more metric is' : `${omittedCount} more metrics are`;
+  const overflowNote = omittedCount > 0 ? ` ${omittedText} analysed but not in this table.` : '';
   return `<sub>"2x in 40s": if a release fails twice as often as stable from the start of that step, it is rolled back within 40s in half of the cases, and within the step in 9 of 10. "maybe": within the step in about half. "whole plan": the regression is there from the first step.${overflowNote}</sub>`;
 };
 
@@ -310,8 +304,10 @@ const formatDurationAsInput = (ms: Ms): string => (ms % 60_000 === 0 ? `${ms / 6
 
 /** Rounds the history's length, so that 59m45s of samples reads as the 1h that was queried. */
 const formatHistoryLength = (ms: Ms): string => {
-  const unit = ms >= 1_800_000 ? 300_000 : ms >= 180_000 ? 60_000 : 1_000;
-  return formatDuration(Math.round(ms / unit) * unit);
+  let unitMs = 1_000;
+  if (ms >= 30 * 60_000) unitMs = 5 * 60_000;
+  else if (ms >= 3 * 60_000) unitMs = 60_000;
+  return formatDuration(Math.round(ms / unitMs) * unitMs);
 };
 
 const formatTwoSignificantDigits = (value: number): string => String(Number(value.toPrecision(2)));
@@ -323,59 +319,53 @@ const formatRequestRate = (value: number): string =>
 
 /** Shows each query as it will be sent, and each threshold as it will be applied. */
 const buildQueriesAndThresholdsSection = ({ metrics, target, judgement }: Plan): ReportSection | null => {
-  const blocks = metrics.map((metric) => ({ metric, queries: formatMetricQueries(metric, target) }));
-  const remainingPlaceholders = new Set(
-    blocks.flatMap(({ queries }) => findPlaceholders(queries).map(({ name }) => name)),
-  );
-  const notes = [
-    ...(remainingPlaceholders.has('pods')
-      ? [inlineText`${inlineCode('{{pods}}')} becomes a regular expression for the version's pods.`]
-      : []),
-    ...(remainingPlaceholders.has('window')
-      ? [inlineText`${inlineCode('{{window}}')} becomes the time since the weight was verified.`]
-      : []),
-  ];
-  return buildReportSection(inlineText`Queries and thresholds`, [
-    ...blocks.flatMap(({ metric, queries }) => {
-      const limits = metric.kind === 'measured' ? describeThresholdLimits(metric) : describeComparisonLimits(metric);
-      const mode = metric.dryRun || judgement.mode === 'dry-run' ? [inlineText`dry run`] : [];
-      return [
-        inlineTextToMarkdown(inlineText`${inlineCode(metric.name)}: ${joinInlineText([...limits, ...mode], '; ')}.`),
-        toMarkdownCodeBlock(queries, isPromqlMetric(metric) ? 'promql' : ''),
-      ];
-    }),
-    inlineTextToMarkdown(joinInlineText(notes, ' ')),
-  ]);
+  const blocks: string[] = [];
+  const remainingPlaceholders = new Set<string>();
+  for (const metric of metrics) {
+    const limits = metric.kind === 'measured' ? describeThresholdLimits(metric) : describeComparisonLimits(metric);
+    if (metric.dryRun || judgement.mode === 'dry-run') limits.push(inlineText`dry run`);
+    const queries = formatMetricQueries(metric, target);
+    blocks.push(
+      inlineTextToMarkdown(inlineText`${inlineCode(metric.name)}: ${joinInlineText(limits, '; ')}.`),
+      toMarkdownCodeBlock(queries, isPromqlMetric(metric) ? 'promql' : ''),
+    );
+    for (const { name } of findPlaceholders(queries)) remainingPlaceholders.add(name);
+  }
+
+  const notes: InlineText[] = [];
+  if (remainingPlaceholders.has('pods'))
+    notes.push(inlineText`${inlineCode('{{pods}}')} becomes a regular expression for the version's pods.`);
+  if (remainingPlaceholders.has('window'))
+    notes.push(inlineText`${inlineCode('{{window}}')} becomes the time since the weight was verified.`);
+  blocks.push(inlineTextToMarkdown(joinInlineText(notes, ' ')));
+  return buildReportSection(inlineText`Queries and thresholds`, blocks);
 };
 
 const formatExactPercent = (ratio: number): string => `${roundOffFloatError(100 * ratio)}%`;
 
 /** Thresholds are not rounded for display, so that the plan shows exactly the numbers that are compared. */
-const describeThresholdLimits = (metric: MeasuredSpec): readonly InlineText[] => {
-  const { maxIncrease, maxDecrease, written } = metric;
-  const describeLimit = (key: 'min' | 'max', words: string): readonly InlineText[] => {
-    const [value, text] = [metric[key], written?.[key]];
-    if (value === null) return [];
-    return [
-      text === undefined
-        ? inlineText`${words} ${value}`
-        : inlineText`${words} ${value} (${inlineCode(`${key}: ${text}`)})`,
-    ];
+const describeThresholdLimits = (metric: MeasuredSpec): InlineText[] => {
+  const { min, max, maxIncrease, maxDecrease, written } = metric;
+  const formatLimit = (key: 'min' | 'max', value: number): InlineText => {
+    const writtenText = written?.[key];
+    if (writtenText === undefined) return inlineText`${value}`;
+    return inlineText`${value} (${inlineCode(`${key}: ${writtenText}`)})`;
   };
-  return [
-    ...describeLimit('min', 'at least'),
-    ...describeLimit('max', 'at most'),
-    ...(maxIncrease === null ? [] : [inlineText`at most ${formatExactPercent(maxIncrease)} above stable`]),
-    ...(maxDecrease === undefined ? [] : [inlineText`at most ${formatExactPercent(maxDecrease)} below stable`]),
-  ];
+  const limits: InlineText[] = [];
+  if (min !== null) limits.push(inlineText`at least ${formatLimit('min', min)}`);
+  if (max !== null) limits.push(inlineText`at most ${formatLimit('max', max)}`);
+  if (maxIncrease !== null) limits.push(inlineText`at most ${formatExactPercent(maxIncrease)} above stable`);
+  if (maxDecrease !== undefined) limits.push(inlineText`at most ${formatExactPercent(maxDecrease)} below stable`);
+  return limits;
 };
 
-const describeComparisonLimits = (metric: CountedSpec | LatencySpec): readonly InlineText[] => [
-  inlineText`compared with stable`,
-  ...(metric.kind === 'latency' && metric.bound !== null ? [inlineText`slow above ${metric.bound}`] : []),
-  ...(metric.ceiling === null ? [] : [inlineText`ceiling ${formatExactPercent(metric.ceiling)}`]),
-  ...(metric.floor === null ? [] : [inlineText`floor ${formatExactPercent(metric.floor)}`]),
-];
+const describeComparisonLimits = (metric: CountedSpec | LatencySpec): InlineText[] => {
+  const limits = [inlineText`compared with stable`];
+  if (metric.kind === 'latency' && metric.bound !== null) limits.push(inlineText`slow above ${metric.bound}`);
+  if (metric.ceiling !== null) limits.push(inlineText`ceiling ${formatExactPercent(metric.ceiling)}`);
+  if (metric.floor !== null) limits.push(inlineText`floor ${formatExactPercent(metric.floor)}`);
+  return limits;
+};
 
 /**
  * Only PromQL queries get their placeholders filled in. Other providers escape names by the rules of their own query
@@ -468,10 +458,9 @@ export const buildPlanReportSections = (details: PlanDetails): readonly (ReportS
 
 /** The peak is given as resource requests, because the scheduler and quotas count those. */
 const describePeakResources = ({ pods, cpu, memory }: PeakResources): string => {
-  const requests = [
-    ...(cpu === null ? [] : [formatResourceAmount('cpu', cpu)]),
-    ...(memory === null ? [] : [formatResourceAmount('memory', memory)]),
-  ];
+  const requests: string[] = [];
+  if (cpu !== null) requests.push(formatResourceAmount('cpu', cpu));
+  if (memory !== null) requests.push(formatResourceAmount('memory', memory));
   const requestsText =
     requests.length === 0 ? 'which request no CPU or memory' : `which request ${requests.join(' and ')}`;
   return `${pods} canary and stable pods at a time, ${requestsText}`;
@@ -494,21 +483,9 @@ const renderPlanSubjectLine = ({ target, run, fromImages, ...plan }: Plan): stri
  */
 const describeRolloutPolicies = (plan: Plan): readonly string[] => {
   if (plan.engine !== undefined) return [inlineTextToMarkdown(describeControllerRole(plan, plan.engine))];
-  const { conduct, steps, watchdog } = plan;
-  const { until, holdMs, approval } = conduct;
-  const hold = inlineText`${inlineCode('resume')} continues the rollout. After ${formatDuration(holdMs)} without it (${inlineCode('hold')})`;
-  const names = joinInlineText(approval.approvers.slice(0, 20).map(inlineCode), ', ');
-  const approversText = approval.approvers.length === 0 ? inlineText`anyone who can send commands` : names;
   const lines = [
-    until?.kind === 'weight'
-      ? inlineText`The job ends as ${inlineCode('paused')} after the step at ${formatWeight(until.weight)}. ${hold}, the next sweep or run rolls it back.`
-      : null,
-    until?.kind === 'promotion'
-      ? inlineText`The job ends as ${inlineCode('paused')} with ${plan.abilities.allTraffic ? formatPlanAllTrafficPhrase(plan) : formatWeight(steps.at(-1)?.weight ?? 0)} on the canary, and your deploy step updates stable. ${hold}, the next sweep or run finishes, rolls back or halts it, depending on the state of stable.`
-      : null,
-    steps.some((step) => step.approval)
-      ? inlineText`Approvers: ${approversText}. Without approval within ${formatDuration(approval.timeoutMs)}, the release is rolled back.`
-      : null,
+    describePlannedJobEnd(plan),
+    describePlannedApprovals(plan),
     describeDirectScraping(plan),
     describePlannedPodHealthCheck(plan),
     describeInPlacePromotion(plan),
@@ -516,9 +493,7 @@ const describeRolloutPolicies = (plan: Plan): readonly string[] => {
     describePlannedSmokeTests(plan),
     describePlannedLoad(plan),
     ...describePlannedCheckWorkflows(plan),
-    watchdog === null
-      ? null
-      : inlineText`A watchdog Job returns traffic to stable if the runner's heartbeat stops for ${formatDuration(watchdog.afterMs)}.`,
+    describePlannedWatchdog(plan),
   ];
   return lines.filter((line) => line !== null).map(inlineTextToMarkdown);
 };
@@ -540,30 +515,61 @@ const describeInPlacePromotion = (plan: Plan): InlineText | null => {
   return inlineText`After the last step stable is updated in place, by its own rolling update, while the canary keeps ${formatWeight(lastStep.weight)} (${inlineCode('promote-at: last-step')}).`;
 };
 
+/** Describes where `until` ends the job. Returns null if the job runs the whole rollout. */
+const describePlannedJobEnd = (plan: Plan): InlineText | null => {
+  const { until, holdMs } = plan.conduct;
+  if (until === null) return null;
+  const hold = inlineText`${inlineCode('resume')} continues the rollout. After ${formatDuration(holdMs)} without it (${inlineCode('hold')})`;
+  if (until.kind === 'weight')
+    return inlineText`The job ends as ${inlineCode('paused')} after the step at ${formatWeight(until.weight)}. ${hold}, the next sweep or run rolls it back.`;
+  const share = plan.abilities.allTraffic
+    ? formatPlanAllTrafficPhrase(plan)
+    : formatWeight(plan.steps.at(-1)?.weight ?? 0);
+  return inlineText`The job ends as ${inlineCode('paused')} with ${share} on the canary, and your deploy step updates stable. ${hold}, the next sweep or run finishes, rolls back or halts it, depending on the state of stable.`;
+};
+
+const describePlannedApprovals = ({ steps, conduct: { approval } }: Plan): InlineText | null => {
+  if (!steps.some((step) => step.approval)) return null;
+  const names = joinInlineText(approval.approvers.slice(0, 20).map(inlineCode), ', ');
+  const approversText = approval.approvers.length === 0 ? inlineText`anyone who can send commands` : names;
+  return inlineText`Approvers: ${approversText}. Without approval within ${formatDuration(approval.timeoutMs)}, the release is rolled back.`;
+};
+
+const describePlannedWatchdog = ({ watchdog }: Plan): InlineText | null => {
+  if (watchdog === null) return null;
+  return inlineText`A watchdog Job returns traffic to stable if the runner's heartbeat stops for ${formatDuration(watchdog.afterMs)}.`;
+};
+
 const renderPlannedStepsTable = (plan: Plan): string => {
-  const hasApproval = plan.steps.some(({ approval }) => approval);
-  // The pod count is omitted if Knative or an external controller decides how many pods each version has.
-  const hasPods = getWorkloadKind(plan.target).updatesStable && plan.engine === undefined;
-  const rows = plan.steps.map((step, index) => [
-    String(index + 1),
-    step.asked === step.weight
-      ? `${formatWeight(step.weight)}${formatCohortOrMirrorSuffix(step)}`
-      : `${formatWeight(step.asked)} (as ${formatWeight(step.weight)})`,
-    formatDuration(step.intervalMs) + formatProviderDelaySuffix(plan, index),
-    ...(hasPods ? [String(step.canaryReplicas)] : []),
-    ...(hasApproval ? [step.approval ? 'needed' : ''] : []),
-  ]);
-  const header = [
-    'Step',
-    'Weight',
-    'Duration',
-    ...(hasPods ? ['Canary pods'] : []),
-    ...(hasApproval ? ['Approval'] : []),
+  const columns: TableColumn<PlannedStep>[] = [
+    { title: 'Step', align: 'right', cell: (_step, index) => inlineText`${index + 1}` },
+    { title: 'Weight', align: 'right', cell: (step) => inlineText`${formatPlannedWeight(step)}` },
+    {
+      title: 'Duration',
+      align: 'right',
+      cell: (step, index) => inlineText`${formatDuration(step.intervalMs)}${formatProviderDelaySuffix(plan, index)}`,
+    },
+    {
+      title: 'Canary pods',
+      align: 'right',
+      // The pod count is omitted if Knative or an external controller decides how many pods each version has.
+      isShown: getWorkloadKind(plan.target).updatesStable && plan.engine === undefined,
+      cell: (step) => inlineText`${step.canaryReplicas}`,
+    },
+    {
+      title: 'Approval',
+      align: 'left',
+      isShown: plan.steps.some(({ approval }) => approval),
+      cell: (step) => (step.approval ? inlineText`needed` : inlineText``),
+    },
   ];
-  return markdownTable([header, ...rows], {
-    align: ['r', 'r', 'r', ...(hasPods ? ['r'] : []), ...(hasApproval ? ['l'] : [])],
-    alignDelimiters: false,
-  });
+  return renderMarkdownTable(columns, plan.steps);
+};
+
+/** Shows both weights if the router cannot express the configured one, such as `5% (as 25%)`. */
+const formatPlannedWeight = (step: PlannedStep): string => {
+  if (step.asked !== step.weight) return `${formatWeight(step.asked)} (as ${formatWeight(step.weight)})`;
+  return `${formatWeight(step.weight)}${formatCohortOrMirrorSuffix(step)}`;
 };
 
 const renderPlannedChangesTable = (details: PlanDetails): string =>

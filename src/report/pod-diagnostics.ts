@@ -61,8 +61,11 @@ export const buildLogErrorsSection = (
   ]);
 };
 
-const formatLogErrorGroup = ({ line, count, isNew }: LogErrorGroup): string =>
-  `(${formatCount(count)}×${isNew === null ? '' : isNew ? ', new' : ', also on stable'}) ${truncateWithEllipsis(line, 1_000)}`;
+const formatLogErrorGroup = ({ line, count, isNew }: LogErrorGroup): string => {
+  let comparison = '';
+  if (isNew !== null) comparison = isNew ? ', new' : ', also on stable';
+  return `(${formatCount(count)}×${comparison}) ${truncateWithEllipsis(line, 1_000)}`;
+};
 
 /**
  * Reports the pods' restarts, readiness and resource usage. Pod failures that caused the rollback are reported
@@ -103,7 +106,7 @@ export const describeDirectScraping = ({ ahead }: Plan): InlineText | null => {
   return inlineText`For ${joinInlineText(ahead.metrics.map(inlineCode), ', ')} the pods are also scraped directly every second, ${messageToInlineText(ahead.how)}. Set ${inlineCode('scrape: off')} to disable this.`;
 };
 
-export const describePlannedPodHealthCheck = ({ judgement: { pods } }: Plan): InlineText | null =>
-  pods === undefined
-    ? null
-    : inlineText`Restarts and failing probes of the canary's pods are compared with stable's${pods === 'dry-run' ? ', and only reported' : ''} (${inlineCode(`preset: ${PODS_METRIC_NAME}`)}).`;
+export const describePlannedPodHealthCheck = ({ judgement: { pods } }: Plan): InlineText | null => {
+  if (pods === undefined) return null;
+  return inlineText`Restarts and failing probes of the canary's pods are compared with stable's${pods === 'dry-run' ? ', and only reported' : ''} (${inlineCode(`preset: ${PODS_METRIC_NAME}`)}).`;
+};

@@ -136,14 +136,11 @@ export const describeAffectedRoutes = ({ reason, plan, metrics }: Rollout): Inli
   const counts = metrics.find(({ name }) => name === spec.name)?.counts;
   if (counts === undefined || listCountedRoutes(counts.canary).every((route) => route === ''))
     return inlineText`${allRoutesText}. This metric is not broken down by path.`;
+  const countBadResponses = reason.cause === 'client-errors' ? countRouteNonSuccesses : countRouteFailures;
   const routes =
     spec.kind === 'latency'
       ? describeSlowestRoutes(counts, getMsPerHistogramUnit(spec) ?? 0)
-      : describeWorstRoutes(
-          counts,
-          reason.cause === 'client-errors' ? countRouteNonSuccesses : countRouteFailures,
-          0.5,
-        );
+      : describeWorstRoutes(counts, countBadResponses, 0.5);
   return routes.length === 0 ? inlineText`${allRoutesText}. No path stands out.` : formatTruncatedRouteList(routes);
 };
 
@@ -282,21 +279,18 @@ export const buildResponseBreakdownSection = (rollout: Rollout): ReportSection |
   const errorMetric = metricsWithCounts.find(({ spec }) => spec.kind === 'counted' && spec.signals !== undefined);
   const latencyMetric = metricsWithCounts.find(({ spec }) => spec.kind === 'latency');
   const areRoutesAlreadyShown = rollout.phase === 'rolled-back' && rollout.reason?.metric === errorMetric?.spec.name;
-  const lines = [
-    ...(errorMetric === undefined
-      ? []
-      : [
-          describeStatusCodes(errorMetric.counts),
-          areRoutesAlreadyShown ? null : buildWorstRoutesLine(errorMetric.counts),
-        ]),
-    ...(latencyMetric?.spec.kind === 'latency'
-      ? describeLatencyComparison(rollout, latencyMetric.spec, latencyMetric.metric)
-      : []),
-    errorMetric === undefined
-      ? null
-      : (warnIfCanaryServedTooFew(rollout, errorMetric.metric) ??
-        warnIfCanaryServedTooMany(rollout, errorMetric.metric)),
-  ].filter((line) => line !== null);
+  const lines: (InlineText | null)[] = [];
+  if (errorMetric !== undefined) {
+    lines.push(describeStatusCodes(errorMetric.counts));
+    if (!areRoutesAlreadyShown) lines.push(buildWorstRoutesLine(errorMetric.counts));
+  }
+  if (latencyMetric?.spec.kind === 'latency')
+    lines.push(...describeLatencyComparison(rollout, latencyMetric.spec, latencyMetric.metric));
+  if (errorMetric !== undefined)
+    lines.push(
+      warnIfCanaryServedTooFew(rollout, errorMetric.metric) ?? warnIfCanaryServedTooMany(rollout, errorMetric.metric),
+    );
   // This list uses a different bullet from the list above it, because Markdown would otherwise merge the two.
-  return buildReportSection(null, [lines.map((line) => `* ${inlineTextToMarkdown(line)}`).join('\n')]);
+  const bullets = lines.filter((line) => line !== null).map((line) => `* ${inlineTextToMarkdown(line)}`);
+  return buildReportSection(null, [bullets.join('\n')]);
 };

@@ -64,12 +64,12 @@ const describeWaitDetails = (rollout: Rollout, wait: Wait, isInHeadline: boolean
 };
 
 /** Describes whether the analysis continues during a wait. Before the first weight, there is no traffic to analyse. */
-const describeAnalysisDuringWait = (rollout: Rollout): string =>
-  isCountingCohortTraffic(rollout) && rollout.traffic.wanted.cohort !== null
-    ? 'The cohort stays on the new version, and a total failure still triggers a rollback.'
-    : rollout.traffic.wanted.canary === 0
-      ? 'No user gets the new version meanwhile.'
-      : 'The analysis continues at this weight, and can still trigger a rollback.';
+const describeAnalysisDuringWait = (rollout: Rollout): string => {
+  if (isCountingCohortTraffic(rollout) && rollout.traffic.wanted.cohort !== null)
+    return 'The cohort stays on the new version, and a total failure still triggers a rollback.';
+  if (rollout.traffic.wanted.canary === 0) return 'No user gets the new version meanwhile.';
+  return 'The analysis continues at this weight, and can still trigger a rollback.';
+};
 
 const MAX_APPROVERS_SHOWN = 20;
 
@@ -262,10 +262,9 @@ export const describeDryRunRollbacks = ({ plan, metrics }: Rollout): readonly In
 export const renderDryRunResults = (rollout: Rollout): readonly string[] => {
   const { plan, phase } = rollout;
   const lines = describeDryRunRollbacks(rollout);
-  const isCleanDryRun = plan.judgement.mode === 'dry-run' && lines.length === 0 && phase === 'promoted';
-  return [...lines, ...(isCleanDryRun ? [inlineText`Dry run: no metric would have triggered a rollback.`] : [])].map(
-    inlineTextToMarkdown,
-  );
+  if (plan.judgement.mode === 'dry-run' && lines.length === 0 && phase === 'promoted')
+    return [inlineTextToMarkdown(inlineText`Dry run: no metric would have triggered a rollback.`)];
+  return lines.map(inlineTextToMarkdown);
 };
 
 const describePromotedImage = (rollout: Rollout): InlineText | null => {

@@ -207,5 +207,7 @@ export const isLatencyMetric = (specs: readonly MetricSpec[], name: string | nul
   specs.find((spec) => spec.name === name)?.kind === 'latency';
 
 /** Describes the traffic that a step sends to the canary in addition to its weight: a cohort or mirrored requests. */
-export const formatCohortOrMirrorSuffix = ({ mirror = 0, match }: Partial<PlannedStep>): string =>
-  match === true ? ', the cohort' : mirror === 0 ? '' : `, ${formatWeight(mirror)} mirrored`;
+export const formatCohortOrMirrorSuffix = ({ mirror = 0, match }: Partial<PlannedStep>): string => {
+  if (match === true) return ', the cohort';
+  return mirror === 0 ? '' : `, ${formatWeight(mirror)} mirrored`;
+};

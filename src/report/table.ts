@@ -78,14 +78,11 @@ const buildUpcomingStepCells = (
   plannedStep: PlannedStep | null,
   metricCount: number,
 ): readonly InlineText[] => {
-  const icon = rollout.skipsSteps ? inlineText`⏭️` : EMPTY_INLINE_TEXT;
-  const verdict = rollout.skipsSteps
-    ? inlineText`skipped`
-    : plannedStep?.approval === true
-      ? inlineText`needs approval`
-      : EMPTY_INLINE_TEXT;
+  const weightCell = formatStepWeightCell(plannedStep, null);
   const emptyCells = Array.from({ length: 2 + metricCount }, () => EMPTY_INLINE_TEXT);
-  return [icon, formatStepWeightCell(plannedStep, null), ...emptyCells, verdict];
+  if (rollout.skipsSteps) return [inlineText`⏭️`, weightCell, ...emptyCells, inlineText`skipped`];
+  const verdict = plannedStep?.approval === true ? inlineText`needs approval` : EMPTY_INLINE_TEXT;
+  return [EMPTY_INLINE_TEXT, weightCell, ...emptyCells, verdict];
 };
 
 const buildStartedStepCells = (

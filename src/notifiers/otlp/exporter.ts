@@ -149,12 +149,11 @@ export const createOtlpExporter = (context: NotificationTargetContext, signal: O
   const url = endpoint.isOwn ? endpoint.value : appendUrlPath(endpoint.value, `v1/${signal}`);
   const isJson = /json/i.test(readOption('PROTOCOL').value);
   const isGzipped = /^gzip$/i.test(readOption('COMPRESSION').value);
+  const headers = [...parseKeyValuePairs(readOption('HEADERS').value)];
+  if (isGzipped) headers.push(['content-encoding', 'gzip']);
   const options = {
     type: isJson ? 'application/json' : 'application/x-protobuf',
-    headers: [
-      ...parseKeyValuePairs(readOption('HEADERS').value),
-      ...(isGzipped ? [['content-encoding', 'gzip'] as const] : []),
-    ],
+    headers,
     ca: readOption('CERTIFICATE').value === '' ? null : tryReadTextFile(readOption('CERTIFICATE').value),
     timeoutMs: Number(/^[1-9]\d{0,6}$/.exec(readOption('TIMEOUT').value)?.[0] ?? 10_000),
     retryableStatuses: [429, 502, 503, 504],

@@ -62,10 +62,8 @@ const encodeProtobufField = (
     else bytes.writeBigUInt64LE(BigInt(String(value)));
     return [Buffer.from(encodeVarint(fieldNumber * 8 + 1)), bytes];
   }
-  const bytes =
-    typeof type === 'object'
-      ? toProtobuf(Object(value), type)
-      : Buffer.from(String(value), type === 'hex' ? 'hex' : 'utf8');
+  const encoding = type === 'hex' ? 'hex' : 'utf8';
+  const bytes = typeof type === 'object' ? toProtobuf(Object(value), type) : Buffer.from(String(value), encoding);
   return [Buffer.from([...encodeVarint(fieldNumber * 8 + 2), ...encodeVarint(bytes.length)]), bytes];
 };
 

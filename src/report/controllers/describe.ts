@@ -20,7 +20,9 @@ export const describeControllerStatus = ({ plan, followed, paused }: Rollout): s
     superseded: 'is releasing another version',
     stuck: 'is not making progress',
   }[phase];
-  const waitText = paused !== null ? `, paused by ${paused.by}` : wait === 'approval' ? ', waiting for approval' : '';
+  let waitText = '';
+  if (paused !== null) waitText = `, paused by ${paused.by}`;
+  else if (wait === 'approval') waitText = ', waiting for approval';
   return `${plan.engine?.title ?? ''} ${activity}${waitText}${doing === null ? '' : `: ${doing}`}`;
 };
 
@@ -35,11 +37,13 @@ const getLogGroupTitle = ({ phase, step, plan }: Rollout): string => {
 
 type LogLine = Pick<JournalEntry, 'level' | 'text'>;
 
-const listReleaseStatusLines = (rollout: Rollout): readonly LogLine[] => [
-  ...(rollout.reason === null ? [] : [{ level: 'info', text: rollout.reason.text } as const]),
-  { level: 'info', text: describeControllerStatus(rollout) },
-  ...rollout.warnings.map((text): LogLine => ({ level: 'warning', text })),
-];
+const listReleaseStatusLines = (rollout: Rollout): readonly LogLine[] => {
+  const lines: LogLine[] = [];
+  if (rollout.reason !== null) lines.push({ level: 'info', text: rollout.reason.text });
+  lines.push({ level: 'info', text: describeControllerStatus(rollout) });
+  for (const text of rollout.warnings) lines.push({ level: 'warning', text });
+  return lines;
+};
 
 /** Builds journal entries for the changes between two polls of an external controller's release. */
 export const buildControllerJournalEntries = (before: Rollout | null, after: Rollout): readonly JournalEntry[] => {

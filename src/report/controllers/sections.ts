@@ -121,13 +121,12 @@ const renderControllerCommandsHint = (rollout: Rollout, { object }: PlannedContr
   if (firstCommand === undefined) return null;
   const { rolloutId } = rollout.plan.target;
   const kubectl = `kubectl -n ${object.namespace} annotate ${object.plural}.${getApiGroup(object)} ${object.name} --overwrite canary-rollout.github.io/command=${firstCommand}@${rolloutId}`;
-  const parts = [
-    inlineText`Commands: ${describeWaysToSendCommand(rollout, firstCommand)}`,
-    ...(otherCommands.length === 0 ? [] : [inlineText`also ${joinInlineText(otherCommands.map(inlineCode), ', ')}`]),
-    ...([object.namespace, object.name, rolloutId].every(isShellSafeResourceName)
-      ? [inlineText`with kubectl${rollout.finishedAt === null ? '' : ', at the next sweep'}: ${inlineCode(kubectl)}`]
-      : []),
-  ];
+  const parts = [inlineText`Commands: ${describeWaysToSendCommand(rollout, firstCommand)}`];
+  if (otherCommands.length > 0) parts.push(inlineText`also ${joinInlineText(otherCommands.map(inlineCode), ', ')}`);
+  if ([object.namespace, object.name, rolloutId].every(isShellSafeResourceName)) {
+    const when = rollout.finishedAt === null ? '' : ', at the next sweep';
+    parts.push(inlineText`with kubectl${when}: ${inlineCode(kubectl)}`);
+  }
   return `<sub>${inlineTextToMarkdown(joinInlineText(parts, ' · '))}</sub>`;
 };
 

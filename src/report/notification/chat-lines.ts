@@ -80,8 +80,10 @@ const buildStatusChatLines = (rollout: Rollout): readonly (InlineText | null)[] 
   return [describeDryRunRollbacks(rollout)[0] ?? summariseMetricValues(rollout), resumeHint];
 };
 
-const appendReportLink = (parts: readonly InlineText[], { id, url }: RunInfo): InlineText =>
-  joinInlineText([...parts, ...(url === null ? [] : [inlineLink(`Report of run ${id}`, url)])], ' · ');
+const appendReportLink = (parts: readonly InlineText[], { id, url }: RunInfo): InlineText => {
+  if (url === null) return joinInlineText(parts, ' · ');
+  return joinInlineText([...parts, inlineLink(`Report of run ${id}`, url)], ' · ');
+};
 
 /**
  * Builds the chat lines below the headline. Pod logs are never included, so that they stay protected by the

@@ -40,16 +40,16 @@ const listFirstReleaseEvents = (
   { times, subject, status, application }: FirstRelease,
   run: RunInfo,
   headline: string,
-): readonly ReleaseEvent[] =>
-  times === null || status === 'planned'
-    ? []
-    : [
-        buildReleaseStartedEvent(
-          times.startedAt,
-          inlineText`${formatDeploymentInCluster(subject.deployment, run.cluster)}: ${application === undefined || application.isFirst ? inlineText`first release` : inlineText`release without a canary`}`,
-        ),
-        buildReleaseEndedEvent(status, times.finishedAt, headline),
-      ];
+): readonly ReleaseEvent[] => {
+  if (times === null || status === 'planned') return [];
+  const isFirst = application === undefined || application.isFirst;
+  const releaseKind = isFirst ? inlineText`first release` : inlineText`release without a canary`;
+  const deployment = formatDeploymentInCluster(subject.deployment, run.cluster);
+  return [
+    buildReleaseStartedEvent(times.startedAt, inlineText`${deployment}: ${releaseKind}`),
+    buildReleaseEndedEvent(status, times.finishedAt, headline),
+  ];
+};
 
 const listRolloutEvents = (rollout: Rollout, headline: string, now: Ms): readonly ReleaseEvent[] => {
   const { plan } = rollout;

@@ -26,14 +26,11 @@ export const listCurrentActivities = ({ phase, step, stage, waits, plan }: Rollo
   const isStep = phase === 'progressing';
   const name = isStep ? `step ${step + 1}: ${formatWeight(plan.steps[step]?.weight ?? 0)}` : PHASE_SPAN_NAMES[phase];
   if (name === undefined) return [];
-  const parts = new Set([
-    ...(plan.engine === undefined ? [stage.name] : []),
-    ...waits.map(({ kind }) => WAIT_SPAN_NAMES[kind]),
-  ]);
-  return [
-    { name, within: null, ...(isStep ? { step } : {}) },
-    ...[...parts].map((part) => ({ name: part, within: name })),
-  ];
+  const childNames = new Set<string>();
+  if (plan.engine === undefined) childNames.add(stage.name);
+  for (const { kind } of waits) childNames.add(WAIT_SPAN_NAMES[kind]);
+  const children = [...childNames].map((childName) => ({ name: childName, within: name }));
+  return [{ name, within: null, ...(isStep ? { step } : {}) }, ...children];
 };
 
 /**

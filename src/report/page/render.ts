@@ -199,10 +199,11 @@ const renderPageSection = (
   layout: 'cards' | 'rows',
   items: readonly Html[],
   note: string | null = null,
-): Html | null =>
-  items.length === 0 && note === null
-    ? null
-    : safeHtml`<section aria-label="${title}"><h2>${title}</h2>\n<ul class="${layout}">${items}</ul>${note === null ? null : renderFooterLine([note])}</section>\n`;
+): Html | null => {
+  if (items.length === 0 && note === null) return null;
+  const footer = note === null ? null : renderFooterLine([note]);
+  return safeHtml`<section aria-label="${title}"><h2>${title}</h2>\n<ul class="${layout}">${items}</ul>${footer}</section>\n`;
+};
 
 const renderPastRolloutsSection = ({ rollouts, reach }: StatusPageHistory): Html | null => {
   if (reach === null) return null;
@@ -221,16 +222,14 @@ const renderPastRolloutsSection = ({ rollouts, reach }: StatusPageHistory): Html
 
 /** The title mentions unread clusters, because they may have open rollouts too. */
 const formatStatusPageTitle = (open: readonly OpenRolloutSummary[], unreadClusterCount: number): string => {
+  const clauses: string[] = [];
+  if (open.length === 0) clauses.push(unreadClusterCount === 0 ? 'No rollout is open' : 'No open rollout was seen');
+  else clauses.push(open.length === 1 ? '1 rollout is open' : `${open.length} rollouts are open`);
   const haltedCount = open.filter(({ standing }) => standing === 'halted').length;
-  const count = open.length === 1 ? '1 rollout is open' : `${open.length} rollouts are open`;
-  const emptyText = unreadClusterCount === 0 ? 'No rollout is open' : 'No open rollout was seen';
-  return [
-    open.length === 0 ? emptyText : count,
-    ...(haltedCount === 0 ? [] : [`${haltedCount} ${haltedCount === 1 ? 'needs' : 'need'} manual action`]),
-    ...(unreadClusterCount === 0
-      ? []
-      : [`${unreadClusterCount} ${unreadClusterCount === 1 ? 'cluster was' : 'clusters were'} not read`]),
-  ].join(', ');
+  if (haltedCount > 0) clauses.push(`${haltedCount} ${haltedCount === 1 ? 'needs' : 'need'} manual action`);
+  if (unreadClusterCount > 0)
+    clauses.push(`${unreadClusterCount} ${unreadClusterCount === 1 ? 'cluster was' : 'clusters were'} not read`);
+  return clauses.join(', ');
 };
 
 /** Renders the status page: open rollouts with the worst first, stable's version in each cluster, and past rollouts. */
