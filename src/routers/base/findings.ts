@@ -31,8 +31,9 @@ export const buildNoStableBackendFinding = (
   const names = [...new Set(backends)]
     .filter((name) => name !== '')
     .map((name) => (name === service ? `another ${name}` : name));
-  const backendsLabel = /^(?:HTTP|GRPC)Route$/.test(route.ref.kind) ? 'the `backendRefs`' : 'the backends';
-  const fields = backendsLabel === 'the backends' ? 'kind and namespace' : '`kind`, `group` and `namespace`';
+  const hasBackendRefs = /^(?:HTTP|GRPC)Route$/.test(route.ref.kind);
+  const backendsLabel = hasBackendRefs ? 'the `backendRefs`' : 'the backends';
+  const fields = hasBackendRefs ? '`kind`, `group` and `namespace`' : 'kind and namespace';
   const advice = backends.some((name) => name === service)
     ? `check the ${fields} of its backend ${service}, which only shares the Service's name`
     : `add Service ${service} to ${backendsLabel} of a rule`;
@@ -88,13 +89,12 @@ export const isClaimedByOtherRollout = (route: Pick<RouteObject, 'object'>, targ
 
 /** Reports a route that is managed by another controller or is being deleted. */
 export const checkRouteMetadata = (route: RouteObject): readonly Finding[] => {
+  const findings: Finding[] = [];
   const owner = describeRouteOwner(route);
-  return [
-    ...(owner === null ? [] : [createRouteFinding('route-owned-by-controller', route, ` is managed by ${owner}`)]),
-    ...(route.object.metadata.deletionTimestamp === undefined
-      ? []
-      : [createRouteFinding('route-terminating', route, ' is being deleted')]),
-  ];
+  if (owner !== null) findings.push(createRouteFinding('route-owned-by-controller', route, ` is managed by ${owner}`));
+  if (route.object.metadata.deletionTimestamp !== undefined)
+    findings.push(createRouteFinding('route-terminating', route, ' is being deleted'));
+  return findings;
 };
 
 /**

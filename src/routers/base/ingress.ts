@@ -32,8 +32,12 @@ export interface IngressPathEntry {
 /** Lists the paths of all rules of an Ingress, in order. */
 export const listIngressPaths = (ingress: KubeObject): readonly IngressPathEntry[] =>
   (getIngressSpec(ingress).rules ?? []).flatMap(({ host, http }, rule) =>
-    (http?.paths ?? []).map((fields, index) => {
-      const [at, text] = [`/spec/rules/${rule}/http/paths/${index}`, `spec.rules[${rule}].http.paths[${index}]`];
-      return { rule, at, text, host, service: fields.backend.service?.name, fields };
-    }),
+    (http?.paths ?? []).map((fields, index) => ({
+      rule,
+      at: `/spec/rules/${rule}/http/paths/${index}`,
+      text: `spec.rules[${rule}].http.paths[${index}]`,
+      host,
+      service: fields.backend.service?.name,
+      fields,
+    })),
   );

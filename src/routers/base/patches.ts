@@ -21,33 +21,34 @@ export const mergeOperationsIntoPatch = (
   if (operations.length === 0) return requests;
   const isPatchForObject = (request: WriteRequest): boolean =>
     toCacheKey(request.ref) === toCacheKey(ref) && Array.isArray(request.body);
-  return requests.some(isPatchForObject)
-    ? requests.map((request) =>
-        isPatchForObject(request) && Array.isArray(request.body)
-          ? { ...request, body: [...request.body, ...operations] }
-          : request,
-      )
-    : [...requests, buildJsonPatchRequest(ref, [...guards, ...operations])];
+  if (!requests.some(isPatchForObject)) return [...requests, buildJsonPatchRequest(ref, [...guards, ...operations])];
+  return requests.map((request) =>
+    isPatchForObject(request) && Array.isArray(request.body)
+      ? { ...request, body: [...request.body, ...operations] }
+      : request,
+  );
 };
 
 /** Returns the object as it will be after these patches, which may move its list entries. */
 export const applyPendingPatches = (
   requests: readonly WriteRequest[],
   { ref, object }: { readonly ref: ObjectRef; readonly object: KubeObject },
-): KubeObject =>
-  requests
-    .filter((request) => toCacheKey(request.ref) === toCacheKey(ref) && Array.isArray(request.body))
-    .reduce(
-      (patchedObject, { body }) =>
-        JSON.parse(JSON.stringify(applyJsonPatch(patchedObject, body as readonly PatchOperation[]))),
-      JSON.parse(JSON.stringify(object)),
-    );
+): KubeObject => {
+  let patchedObject = JSON.parse(JSON.stringify(object));
+  for (const request of requests) {
+    if (toCacheKey(request.ref) !== toCacheKey(ref) || !Array.isArray(request.body)) continue;
+    patchedObject = JSON.parse(JSON.stringify(applyJsonPatch(patchedObject, request.body)));
+  }
+  return patchedObject;
+};
 
 export const buildFencingTokenTest = (ref: ObjectRef, token: FencingToken): PatchOperation =>
   buildTestOperation(buildFencingTokenPath(ref.kind, token), token.value);
 
 /** Builds JSON Patch tests on uid and generation, which fail if the object's spec changed since it was read. */
-export const buildUnchangedSpecTests = ({ metadata: { uid, generation } }: KubeObject): readonly PatchOperation[] => [
-  ...(uid === undefined ? [] : [buildTestOperation('/metadata/uid', uid)]),
-  ...(generation === undefined ? [] : [buildTestOperation('/metadata/generation', generation)]),
-];
+export const buildUnchangedSpecTests = ({ metadata: { uid, generation } }: KubeObject): readonly PatchOperation[] => {
+  const tests: PatchOperation[] = [];
+  if (uid !== undefined) tests.push(buildTestOperation('/metadata/uid', uid));
+  if (generation !== undefined) tests.push(buildTestOperation('/metadata/generation', generation));
+  return tests;
+};

@@ -1,5 +1,5 @@
+import { formatReasonAndMessage } from '../../kube/objects/conditions.ts';
 import type { Verification } from '../../model/traffic.ts';
-import { asString, type UnknownRecord } from '../../util/shape.ts';
 
 const MAX_QUOTED_LENGTH = 200;
 
@@ -11,8 +11,8 @@ export const truncateQuotedText = (text: string, limit: number = MAX_QUOTED_LENG
  * Formats the reason and message of a controller's condition or status, such as `NoMatchingListener: no listener
  * matches`.
  */
-export const formatControllerMessage = ({ reason, message }: UnknownRecord): string =>
-  truncateQuotedText([asString(reason), asString(message)].filter((part) => part).join(': '));
+export const formatControllerMessage = (source: { readonly reason?: unknown; readonly message?: unknown }): string =>
+  truncateQuotedText(formatReasonAndMessage(source));
 
 /**
  * Selects the least certain of several routes' verifications. A rejected route comes first, then a pending one, and

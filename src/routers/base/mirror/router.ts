@@ -1,6 +1,13 @@
 import { createFinding, type Finding } from '../../../findings/finding.ts';
+import type { FencingGuard } from '../../../kube/objects/fencing-tokens.ts';
 import type { PatchOperation } from '../../../kube/objects/json-patch.ts';
-import { formatObjectRef, type KubeObject, type ObjectCache, type ObjectRef } from '../../../kube/objects/objects.ts';
+import {
+  formatObjectRef,
+  type KubeObject,
+  type ObjectCache,
+  type ObjectRef,
+  type WriteRequest,
+} from '../../../kube/objects/objects.ts';
 import type { Target } from '../../../model/plan.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
 import { formatWeight } from '../../../util/format.ts';
@@ -53,25 +60,33 @@ export const withTrafficMirroring = (router: TrafficRouter, adapter: MirrorAdapt
       rules: adapter.rules(route.object, service, canaryService),
     }));
   };
-  const buildStopMirroringOperations = (
-    rules: readonly MirroredRule[],
+  /** Adds operations that set mirroring to 0%. A deferred rollback is sent later, so it also covers mirrors at 0%. */
+  const addMirrorRollback = (
+    weightRequests: readonly WriteRequest[],
+    { cache, target, guard }: { readonly cache: ObjectCache; readonly target: Target; readonly guard: FencingGuard },
     isDeferred: boolean,
-  ): readonly PatchOperation[] =>
-    rules.flatMap((rule) =>
-      rule.share === null || (rule.share === 0 && !isDeferred) ? [] : [...rule.identity, ...rule.put(0)],
-    );
+  ): readonly WriteRequest[] => {
+    let requests = weightRequests;
+    for (const { ref, rules } of listMirroredRoutes(cache, target)) {
+      const operations = rules
+        .filter(({ share }) => share !== null && (isDeferred || share !== 0))
+        .flatMap((rule) => [...rule.identity, ...rule.put(0)]);
+      requests = mergeOperationsIntoPatch(requests, ref, [buildFencingTokenTest(ref, guard.wayBack)], operations);
+    }
+    return requests;
+  };
   return {
     ...router,
     abilities: { ...router.abilities, mirror: true },
-    check: (cache, target, original) => [
-      ...router.check(cache, target, original),
-      ...(original !== undefined || target.mirrors !== true
-        ? []
-        : listExistingRoutes(cache, target).flatMap(({ ref, object }) => {
-            const reason = adapter.describeObstacle(object, target.service ?? '');
-            return reason === null ? [] : [buildMirrorUnsupportedFinding(ref, reason)];
-          })),
-    ],
+    check: (cache, target, original) => {
+      const findings = [...router.check(cache, target, original)];
+      if (original !== undefined || target.mirrors !== true) return findings;
+      for (const { ref, object } of listExistingRoutes(cache, target)) {
+        const reason = adapter.describeObstacle(object, target.service ?? '');
+        if (reason !== null) findings.push(buildMirrorUnsupportedFinding(ref, reason));
+      }
+      return findings;
+    },
     current: (cache, target, original) => {
       const traffic = router.current(cache, target, original);
       const shares = listMirroredRoutes(cache, target).flatMap(({ rules }) => rules.map(({ share }) => share ?? 0));
@@ -80,60 +95,40 @@ export const withTrafficMirroring = (router: TrafficRouter, adapter: MirrorAdapt
     plan: (cache, target, desiredTraffic, guard, original) => {
       const weightRequests = router.plan(cache, target, { ...desiredTraffic, mirror: 0 }, guard, original);
       if (!weightRequests.ok) return weightRequests;
-      return ok(
-        listMirroredRoutes(cache, target).reduce((requests, { ref, object, rules }) => {
-          const operations = rules.flatMap((rule) =>
-            rule.share === desiredTraffic.mirror ? [] : rule.put(desiredTraffic.mirror),
-          );
-          return mergeOperationsIntoPatch(
-            requests,
-            ref,
-            [...buildUnchangedSpecTests(object), buildFencingTokenTest(ref, guard.holder)],
-            operations,
-          );
-        }, weightRequests.value),
-      );
+      let requests = weightRequests.value;
+      for (const { ref, object, rules } of listMirroredRoutes(cache, target)) {
+        const guards = [...buildUnchangedSpecTests(object), buildFencingTokenTest(ref, guard.holder)];
+        const operations = rules
+          .filter(({ share }) => share !== desiredTraffic.mirror)
+          .flatMap((rule) => rule.put(desiredTraffic.mirror));
+        requests = mergeOperationsIntoPatch(requests, ref, guards, operations);
+      }
+      return ok(requests);
     },
     planRollback: (cache, target, guard, original) =>
-      listMirroredRoutes(cache, target).reduce(
-        (requests, { ref, rules }) =>
-          mergeOperationsIntoPatch(
-            requests,
-            ref,
-            [buildFencingTokenTest(ref, guard.wayBack)],
-            buildStopMirroringOperations(rules, false),
-          ),
-        router.planRollback(cache, target, guard, original),
-      ),
+      addMirrorRollback(router.planRollback(cache, target, guard, original), { cache, target, guard }, false),
     planDeferredRollback: (cache, target, guard) =>
-      listMirroredRoutes(cache, target).reduce(
-        (requests, { ref, rules }) =>
-          mergeOperationsIntoPatch(
-            requests,
-            ref,
-            [buildFencingTokenTest(ref, guard.wayBack)],
-            buildStopMirroringOperations(rules, true),
-          ),
-        router.planDeferredRollback(cache, target, guard),
-      ),
-    restore: (cache, target, original, guard) =>
-      listMirroredRoutes(cache, target).reduce(
-        (requests, { ref, rules }) => {
-          const operations = rules.flatMap((rule) => (rule.share === null ? [] : [...rule.identity, ...rule.remove]));
-          return mergeOperationsIntoPatch(requests, ref, [buildFencingTokenTest(ref, guard.holder)], operations);
-        },
-        router.restore(cache, target, original, guard),
-      ),
+      addMirrorRollback(router.planDeferredRollback(cache, target, guard), { cache, target, guard }, true),
+    restore: (cache, target, original, guard) => {
+      let requests = router.restore(cache, target, original, guard);
+      for (const { ref, rules } of listMirroredRoutes(cache, target)) {
+        const operations = rules
+          .filter(({ share }) => share !== null)
+          .flatMap((rule) => [...rule.identity, ...rule.remove]);
+        requests = mergeOperationsIntoPatch(requests, ref, [buildFencingTokenTest(ref, guard.holder)], operations);
+      }
+      return requests;
+    },
     verify: (cache, target, desiredTraffic, original) => {
       const pendingRoute = listMirroredRoutes(cache, target).find(({ rules }) =>
         rules.some(({ share }) => (share ?? 0) !== desiredTraffic.mirror),
       );
-      return pendingRoute === undefined
-        ? router.verify(cache, target, { ...desiredTraffic, mirror: 0 }, original)
-        : {
-            kind: 'pending',
-            waitingFor: `${formatObjectRef(pendingRoute.ref)} to mirror ${formatWeight(desiredTraffic.mirror)} of requests`,
-          };
+      if (pendingRoute !== undefined)
+        return {
+          kind: 'pending',
+          waitingFor: `${formatObjectRef(pendingRoute.ref)} to mirror ${formatWeight(desiredTraffic.mirror)} of requests`,
+        };
+      return router.verify(cache, target, { ...desiredTraffic, mirror: 0 }, original);
     },
   };
 };

@@ -98,9 +98,8 @@ export const toPreviewServiceNames = ({ metadata }: KubeObject, service: string,
 export const formatPublicAddress = (host: unknown, path: unknown): string | null => {
   const hostname = asString(host) ?? '';
   const pathPrefix = (asString(path) ?? '').replace(/[*].*$/s, '');
-  return hostname === '' || hostname.includes('*')
-    ? null
-    : `${hostname}${pathPrefix.startsWith('/') ? pathPrefix : '/'}`;
+  if (hostname === '' || hostname.includes('*')) return null;
+  return `${hostname}${pathPrefix.startsWith('/') ? pathPrefix : '/'}`;
 };
 
 /** Returns the first non-empty string among the named fields, or null if there is none. */

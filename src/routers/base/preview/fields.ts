@@ -1,5 +1,10 @@
 import type { FencingGuard } from '../../../kube/objects/fencing-tokens.ts';
-import { buildAddOperation, buildRemoveOperation, getValueAtPointer } from '../../../kube/objects/json-patch.ts';
+import {
+  buildAddOperation,
+  buildRemoveOperation,
+  getValueAtPointer,
+  type PatchOperation,
+} from '../../../kube/objects/json-patch.ts';
 import { isCreatedByRollout } from '../../../kube/objects/managed.ts';
 import {
   formatObjectRef,
@@ -47,31 +52,32 @@ export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFieldsA
       ? []
       : (router.creates?.(target) ?? []).map((ref) => ({ ref, copy: getCachedObject(cache, ref) }));
   const addPreviewRollback = (
-    requests: readonly WriteRequest[],
+    weightRequests: readonly WriteRequest[],
     { cache, target, guard }: { readonly cache: ObjectCache; readonly target: Target; readonly guard: FencingGuard },
     isDeferred: boolean,
-  ): readonly WriteRequest[] =>
-    listCanaryCopies(cache, target).reduce((mergedRequests, { ref, copy }) => {
-      const disabledFields = target.preview === undefined ? [] : adapter.closed(target.preview.cohort);
-      const shouldDisable =
-        copy !== null && isCreatedByRollout(copy, guard) && (isDeferred || !hasFieldValues(copy, disabledFields));
-      const operations = shouldDisable
-        ? disabledFields.map(([pointer, value]) => buildAddOperation(pointer, value))
-        : [];
-      return mergeOperationsIntoPatch(mergedRequests, ref, [buildFencingTokenTest(ref, guard.wayBack)], operations);
-    }, requests);
+  ): readonly WriteRequest[] => {
+    if (target.preview === undefined) return weightRequests;
+    const disabledFields = adapter.closed(target.preview.cohort);
+    const operations = disabledFields.map(([pointer, value]) => buildAddOperation(pointer, value));
+    let requests = weightRequests;
+    for (const { ref, copy } of listCanaryCopies(cache, target)) {
+      if (copy === null || !isCreatedByRollout(copy, guard)) continue;
+      if (!isDeferred && hasFieldValues(copy, disabledFields)) continue;
+      requests = mergeOperationsIntoPatch(requests, ref, [buildFencingTokenTest(ref, guard.wayBack)], operations);
+    }
+    return requests;
+  };
   return {
     ...router,
     abilities: { ...router.abilities, header: true, cookie: true },
     preview: { permissions: [], ownPod: false, address: adapter.address ?? (() => null) },
     check: (cache, target, original) => {
-      const cohort = original === undefined ? target.preview?.cohort : undefined;
-      const reason = cohort === undefined ? null : adapter.describeObstacle(cohort);
-      const previewFindings =
-        cohort === undefined || reason === null
-          ? []
-          : target.routes.map((ref) => buildPreviewUnsupportedFinding(ref, reason, cohort));
-      return [...router.check(cache, target, original), ...previewFindings];
+      const findings = router.check(cache, target, original);
+      if (original !== undefined || target.preview === undefined) return findings;
+      const { cohort } = target.preview;
+      const reason = adapter.describeObstacle(cohort);
+      if (reason === null) return findings;
+      return [...findings, ...target.routes.map((ref) => buildPreviewUnsupportedFinding(ref, reason, cohort))];
     },
     current: (cache, target, original) => {
       const traffic = router.current(cache, target, original);
@@ -85,14 +91,16 @@ export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFieldsA
       const cohort = target.preview?.cohort;
       if (!weightRequests.ok || cohort === undefined) return weightRequests;
       const desiredFields = desiredTraffic.cohort === null ? adapter.closed(cohort) : adapter.open(cohort);
-      const requests = listCanaryCopies(cache, target).reduce((mergedRequests, { ref, copy }) => {
-        const operations = desiredFields.flatMap(([pointer, value]) => {
+      let requests = weightRequests.value;
+      for (const { ref, copy } of listCanaryCopies(cache, target)) {
+        const operations: PatchOperation[] = [];
+        for (const [pointer, value] of desiredFields) {
           const currentValue = copy === null ? null : (getValueAtPointer(copy, pointer) ?? null);
-          if (currentValue === value) return [];
-          return [value === null ? buildRemoveOperation(pointer) : buildAddOperation(pointer, value)];
-        });
-        return mergeOperationsIntoPatch(mergedRequests, ref, [buildFencingTokenTest(ref, guard.holder)], operations);
-      }, weightRequests.value);
+          if (currentValue === value) continue;
+          operations.push(value === null ? buildRemoveOperation(pointer) : buildAddOperation(pointer, value));
+        }
+        requests = mergeOperationsIntoPatch(requests, ref, [buildFencingTokenTest(ref, guard.holder)], operations);
+      }
       return ok(requests);
     },
     planRollback: (cache, target, guard, original) =>
@@ -104,9 +112,12 @@ export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFieldsA
       const pendingCopy = listCanaryCopies(cache, target).find(
         ({ copy }) => cohort !== null && !hasFieldValues(copy, adapter.open(cohort)),
       );
-      return pendingCopy === undefined
-        ? router.verify(cache, target, { ...desiredTraffic, cohort: null }, original)
-        : { kind: 'pending', waitingFor: `${formatObjectRef(pendingCopy.ref)} to route preview traffic to the canary` };
+      if (pendingCopy !== undefined)
+        return {
+          kind: 'pending',
+          waitingFor: `${formatObjectRef(pendingCopy.ref)} to route preview traffic to the canary`,
+        };
+      return router.verify(cache, target, { ...desiredTraffic, cohort: null }, original);
     },
   };
 };

@@ -28,35 +28,14 @@ interface RouteWithPreviewRules {
   readonly rules: readonly PreviewRule[];
 }
 
-const readPreviewRules = (
-  adapter: PreviewRulesAdapter,
-  object: KubeObject,
-  target: Target,
-): RouteWithPreviewRules['rules'] =>
-  adapter.rules(object, target.service ?? '', findCohortService(target) ?? '', target.preview?.cohort);
-
-const readRoutesWithPreviewRules = (
-  adapter: PreviewRulesAdapter,
-  cache: ObjectCache,
-  target: Target,
-): readonly RouteWithPreviewRules[] => {
-  if (findCohortService(target) === null || target.service === null) return [];
-  return listExistingRoutes(cache, target).map((route) => ({
-    ...route,
-    rules: readPreviewRules(adapter, route.object, target),
-  }));
-};
-
 const buildRetargetRulesOperations = (
   rules: readonly PreviewRule[],
   service: string,
   isDeferred = false,
 ): readonly PatchOperation[] =>
-  rules.flatMap((rule) =>
-    rule.service === null || (rule.service === service && !isDeferred)
-      ? []
-      : [...rule.identity, ...rule.point(service)],
-  );
+  rules
+    .filter((rule) => rule.service !== null && (isDeferred || rule.service !== service))
+    .flatMap((rule) => [...rule.identity, ...rule.point(service)]);
 
 const doesPreviewTargetService = ({ rules }: RouteWithPreviewRules, service: string): boolean =>
   rules.length > 0 && rules.every((rule) => rule.service === null || rule.service === service);
@@ -66,63 +45,59 @@ const doesPreviewTargetService = ({ rules }: RouteWithPreviewRules, service: str
  * of the rule that it copies.
  */
 export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAdapter): TrafficRouter => {
-  const readRoutes = (cache: ObjectCache, target: Target): readonly RouteWithPreviewRules[] =>
-    readRoutesWithPreviewRules(adapter, cache, target);
-  const readRulesAfterPatches = (
-    requests: readonly WriteRequest[],
-    route: RouteWithPreviewRules,
-    target: Target,
-  ): RouteWithPreviewRules['rules'] => readPreviewRules(adapter, applyPendingPatches(requests, route), target);
+  const readPreviewRules = (object: KubeObject, target: Target): readonly PreviewRule[] =>
+    adapter.rules(object, target.service ?? '', findCohortService(target) ?? '', target.preview?.cohort);
+  const readRoutes = (cache: ObjectCache, target: Target): readonly RouteWithPreviewRules[] => {
+    if (findCohortService(target) === null || target.service === null) return [];
+    return listExistingRoutes(cache, target).map((route) => ({
+      ...route,
+      rules: readPreviewRules(route.object, target),
+    }));
+  };
   const addPreviewRuleRemoval = (
-    requests: readonly WriteRequest[],
+    weightRequests: readonly WriteRequest[],
     cache: ObjectCache,
     target: Target,
     guard: FencingGuard,
-  ): readonly WriteRequest[] =>
-    readRoutes(cache, target).reduce((mergedRequests, route) => {
-      const operations = readRulesAfterPatches(mergedRequests, route, target)
-        .toReversed()
-        .flatMap((rule) => [...rule.identity, ...rule.remove]);
-      return mergeOperationsIntoPatch(
-        mergedRequests,
-        route.ref,
-        [buildFencingTokenTest(route.ref, guard.holder)],
-        operations,
-      );
-    }, requests);
+  ): readonly WriteRequest[] => {
+    let requests = weightRequests;
+    for (const route of readRoutes(cache, target)) {
+      const guards = [buildFencingTokenTest(route.ref, guard.holder)];
+      const patchedRules = readPreviewRules(applyPendingPatches(requests, route), target);
+      const operations = patchedRules.toReversed().flatMap((rule) => [...rule.identity, ...rule.remove]);
+      requests = mergeOperationsIntoPatch(requests, route.ref, guards, operations);
+    }
+    return requests;
+  };
   const addPreviewRollback = (
-    requests: readonly WriteRequest[],
+    weightRequests: readonly WriteRequest[],
     { cache, target, guard }: { readonly cache: ObjectCache; readonly target: Target; readonly guard: FencingGuard },
     isDeferred: boolean,
-  ): readonly WriteRequest[] =>
-    readRoutes(cache, target).reduce((mergedRequests, route) => {
-      const operations = buildRetargetRulesOperations(
-        readRulesAfterPatches(mergedRequests, route, target),
-        target.service ?? '',
-        isDeferred,
-      );
-      return mergeOperationsIntoPatch(
-        mergedRequests,
-        route.ref,
-        [buildFencingTokenTest(route.ref, guard.wayBack)],
-        operations,
-      );
-    }, requests);
+  ): readonly WriteRequest[] => {
+    let requests = weightRequests;
+    for (const route of readRoutes(cache, target)) {
+      const guards = [buildFencingTokenTest(route.ref, guard.wayBack)];
+      const patchedRules = readPreviewRules(applyPendingPatches(requests, route), target);
+      const operations = buildRetargetRulesOperations(patchedRules, target.service ?? '', isDeferred);
+      requests = mergeOperationsIntoPatch(requests, route.ref, guards, operations);
+    }
+    return requests;
+  };
   return {
     ...router,
     abilities: { ...router.abilities, header: true, cookie: true },
     preview: { permissions: [], ownPod: true, address: adapter.address ?? (() => null) },
-    check: (cache, target, original) => [
-      ...router.check(cache, target, original),
-      ...(original !== undefined
-        ? []
-        : readRoutes(cache, target).flatMap(({ ref, object }) => {
-            const { preview, service } = target;
-            if (preview === undefined || service === null || isClaimedByRollout({ object }, target)) return [];
-            const insertion = adapter.open(object, service, service, preview.cohort);
-            return insertion.ok ? [] : [buildPreviewUnsupportedFinding(ref, insertion.problem, preview.cohort)];
-          })),
-    ],
+    check: (cache, target, original) => {
+      const findings = [...router.check(cache, target, original)];
+      const { preview, service } = target;
+      if (original !== undefined || preview === undefined || service === null) return findings;
+      for (const { ref, object } of readRoutes(cache, target)) {
+        if (isClaimedByRollout({ object }, target)) continue;
+        const insertion = adapter.open(object, service, service, preview.cohort);
+        if (!insertion.ok) findings.push(buildPreviewUnsupportedFinding(ref, insertion.problem, preview.cohort));
+      }
+      return findings;
+    },
     current: (cache, target, original) => {
       const traffic = router.current(cache, target, original);
       const previewService = findCohortService(target);
@@ -146,20 +121,17 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
       for (const route of readRoutes(cache, target)) {
         const { ref, object, rules } = route;
         const guards = [...buildUnchangedSpecTests(object), buildFencingTokenTest(ref, guard.holder)];
-        const insertion =
-          cohort === undefined || rules.length > 0 ? ok([]) : adapter.open(object, service, previewService, cohort);
-        if (!insertion.ok) return problem(`${formatObjectRef(ref)}: ${insertion.problem}`);
-        requests = mergeOperationsIntoPatch(requests, ref, guards, insertion.value);
-        if (desiredTraffic.cohort !== null && rules.length === 0) continue;
-        requests = mergeOperationsIntoPatch(
-          requests,
-          ref,
-          guards,
-          buildRetargetRulesOperations(
-            readRulesAfterPatches(requests, route, target),
-            desiredTraffic.cohort === null ? service : previewService,
-          ),
-        );
+        if (rules.length === 0 && cohort !== undefined) {
+          const insertion = adapter.open(object, service, previewService, cohort);
+          if (!insertion.ok) return problem(`${formatObjectRef(ref)}: ${insertion.problem}`);
+          requests = mergeOperationsIntoPatch(requests, ref, guards, insertion.value);
+          // New preview rules already route to the preview Service.
+          if (desiredTraffic.cohort !== null) continue;
+        }
+        const patchedRules = readPreviewRules(applyPendingPatches(requests, route), target);
+        const desiredService = desiredTraffic.cohort === null ? service : previewService;
+        const operations = buildRetargetRulesOperations(patchedRules, desiredService);
+        requests = mergeOperationsIntoPatch(requests, ref, guards, operations);
       }
       return ok(requests);
     },
@@ -182,9 +154,12 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
       const pendingRoute = readRoutes(cache, target).find(
         (route) => previewService !== null && !doesPreviewTargetService(route, previewService),
       );
-      return desiredTraffic.cohort !== null && pendingRoute !== undefined
-        ? { kind: 'pending', waitingFor: `${formatObjectRef(pendingRoute.ref)} to route to Service ${previewService}` }
-        : router.verify(cache, target, { ...desiredTraffic, cohort: null }, original);
+      if (desiredTraffic.cohort !== null && pendingRoute !== undefined)
+        return {
+          kind: 'pending',
+          waitingFor: `${formatObjectRef(pendingRoute.ref)} to route to Service ${previewService}`,
+        };
+      return router.verify(cache, target, { ...desiredTraffic, cohort: null }, original);
     },
   };
 };

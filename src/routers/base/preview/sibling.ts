@@ -1,10 +1,5 @@
 import type { Finding } from '../../../findings/finding.ts';
-import {
-  buildFencingTokenPath,
-  type FencingGuard,
-  type FencingToken,
-  truncateNameWithHash,
-} from '../../../kube/objects/fencing-tokens.ts';
+import { type FencingGuard, type FencingToken, truncateNameWithHash } from '../../../kube/objects/fencing-tokens.ts';
 import {
   buildAddOperation,
   buildAnnotationPointer,
@@ -38,8 +33,8 @@ import type { Cohort, Verification } from '../../../model/traffic.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../../../ports/traffic-router.ts';
 import { ok, problem, type Result } from '../../../util/units.ts';
 import { buildPreviewUnsupportedFinding, isClaimedByRollout } from '../findings.ts';
-import type { SiblingPair } from '../sibling/copies.ts';
-import { readUserRoute } from '../sibling/copies.ts';
+import { buildFencingTokenTest } from '../patches.ts';
+import { readUserRoute, type SiblingPair } from '../sibling/copies.ts';
 import { selectWeakestVerification } from '../status.ts';
 import type { PreviewRouteAdapter } from './adapter.ts';
 
@@ -73,24 +68,23 @@ const listPreviewPairs = (
   adapters: readonly PreviewRouteAdapter[],
   cache: ObjectCache,
   target: Target,
-): readonly PreviewPair[] =>
-  findCohortService(target) === null
-    ? []
-    : target.routes.flatMap((ref) => {
-        const adapter = findPreviewAdapter(adapters, ref);
-        const copyRef = buildPreviewRouteRef(ref, target.service);
-        return adapter === null
-          ? []
-          : [
-              {
-                adapter,
-                ref,
-                userRoute: getCachedObject(cache, ref),
-                copyRef,
-                copy: getCachedObject(cache, copyRef),
-              },
-            ];
-      });
+): readonly PreviewPair[] => {
+  if (findCohortService(target) === null) return [];
+  const pairs: PreviewPair[] = [];
+  for (const ref of target.routes) {
+    const adapter = findPreviewAdapter(adapters, ref);
+    if (adapter === null) continue;
+    const copyRef = buildPreviewRouteRef(ref, target.service);
+    pairs.push({
+      adapter,
+      ref,
+      userRoute: getCachedObject(cache, ref),
+      copyRef,
+      copy: getCachedObject(cache, copyRef),
+    });
+  }
+  return pairs;
+};
 
 const doesPreviewTargetService = ({ adapter, copy }: PreviewPair, service: string): boolean => {
   const names = copy === null ? [] : adapter.names(copy);
@@ -98,21 +92,17 @@ const doesPreviewTargetService = ({ adapter, copy }: PreviewPair, service: strin
 };
 
 /**
- * Builds a JSON Patch test of the annotation that holds the preview condition. Returns null if the condition is in the
+ * Builds a JSON Patch test of the annotation that holds the preview condition. Returns none if the condition is in the
  * spec.
  */
 const buildConditionAnnotationTests = (
   { adapter }: PreviewPair,
   annotations: ManagedObjectContent['annotations'],
-): readonly PatchOperation[] | null =>
-  adapter.conditionAnnotation === undefined
-    ? null
-    : [
-        buildTestOperation(
-          buildAnnotationPointer(adapter.conditionAnnotation),
-          annotations?.[adapter.conditionAnnotation] ?? 'nothing',
-        ),
-      ];
+): readonly PatchOperation[] => {
+  const key = adapter.conditionAnnotation;
+  if (key === undefined) return [];
+  return [buildTestOperation(buildAnnotationPointer(key), annotations?.[key] ?? 'nothing')];
+};
 
 const hasPreviewCondition = ({ adapter, copy }: PreviewPair): boolean =>
   adapter.conditionAnnotation === undefined || copy?.metadata.annotations?.[adapter.conditionAnnotation] !== undefined;
@@ -123,11 +113,11 @@ const buildRetargetPreviewPatch = (
   copy: KubeObject,
   service: string,
   token: FencingToken,
-  condition: readonly PatchOperation[] | null = null,
+  conditionTests: readonly PatchOperation[] = [],
 ): WriteRequest =>
   buildJsonPatchRequest(copyRef, [
-    buildTestOperation(buildFencingTokenPath(copyRef.kind, token), token.value),
-    ...(condition ?? []),
+    buildFencingTokenTest(copyRef, token),
+    ...conditionTests,
     ...adapter.names(copy).map(([pointer, , naming]) => buildAddOperation(pointer, naming?.(service) ?? service)),
   ]);
 
@@ -144,10 +134,9 @@ const planPreviewRoute = (
   const { adapter, ref, userRoute, copyRef, copy } = pair;
   if (copy !== null) {
     if (!hasPreviewCondition(pair)) return problem(`${formatObjectRef(copyRef)} lost its match condition`);
-    const condition = buildConditionAnnotationTests(pair, copy.metadata.annotations);
-    return ok(
-      doesPreviewTargetService(pair, to) ? [] : [buildRetargetPreviewPatch(pair, copy, to, guard.holder, condition)],
-    );
+    if (doesPreviewTargetService(pair, to)) return ok([]);
+    const conditionTests = buildConditionAnnotationTests(pair, copy.metadata.annotations);
+    return ok([buildRetargetPreviewPatch(pair, copy, to, guard.holder, conditionTests)]);
   }
   if (userRoute === null) return problem(`${formatObjectRef(ref)} does not exist`);
   const content = adapter.copy(userRoute, service, cohort);
@@ -159,10 +148,10 @@ const planPreviewRoute = (
     target,
     guard,
   );
-  const condition = buildConditionAnnotationTests(pair, content.value.annotations);
+  const conditionTests = buildConditionAnnotationTests(pair, content.value.annotations);
   return ok([
     createRequest,
-    buildRetargetPreviewPatch(pair, { ...userRoute, ...content.value.fields }, to, guard.holder, condition),
+    buildRetargetPreviewPatch(pair, { ...userRoute, ...content.value.fields }, to, guard.holder, conditionTests),
   ]);
 };
 
@@ -186,16 +175,33 @@ const listPreviewPermissions = (
       why: 'create and delete the preview route',
     }));
 
+const checkPreviewSupport = (
+  adapters: readonly PreviewRouteAdapter[],
+  cache: ObjectCache,
+  target: Target,
+  cohort: Cohort,
+): readonly Finding[] =>
+  target.routes.flatMap((ref) => {
+    const adapter = findPreviewAdapter(adapters, ref);
+    if (adapter === null) return [buildPreviewUnsupportedFinding(ref, `${ref.kind} cannot match on headers`, cohort)];
+    const object = getCachedObject(cache, ref);
+    if (object === null || isClaimedByRollout({ object }, target)) return [];
+    const content = adapter.copy(object, target.service ?? '', cohort);
+    if (!content.ok) return [buildPreviewUnsupportedFinding(ref, content.problem, cohort)];
+    const reason = adapter.describeObstacle?.(readUserRoute(cache, ref, object), cohort) ?? null;
+    return reason === null ? [] : [buildPreviewUnsupportedFinding(ref, reason, cohort)];
+  });
+
 /** Adds previews to a router by creating a preview route next to each of the user's routes. */
 export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly PreviewRouteAdapter[]): TrafficRouter => {
   const listPairs = (cache: ObjectCache, target: Target): readonly PreviewPair[] =>
     listPreviewPairs(adapters, cache, target);
-  const listPreviewRouteRefs = (target: Target): readonly ObjectRef[] =>
-    findCohortService(target) === null
-      ? []
-      : target.routes
-          .filter((ref) => findPreviewAdapter(adapters, ref) !== null)
-          .map((ref) => buildPreviewRouteRef(ref, target.service));
+  const listPreviewRouteRefs = (target: Target): readonly ObjectRef[] => {
+    if (findCohortService(target) === null) return [];
+    return target.routes
+      .filter((ref) => findPreviewAdapter(adapters, ref) !== null)
+      .map((ref) => buildPreviewRouteRef(ref, target.service));
+  };
   const planPreviewRemoval = (cache: ObjectCache, target: Target, guard: FencingGuard): readonly WriteRequest[] =>
     listPreviewRouteRefs(target).flatMap((ref) => buildManagedDeleteRequest(cache, ref, guard) ?? []);
   /** Points the preview routes back at stable. The patches test the same fencing token as the rollback patch. */
@@ -207,13 +213,13 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
   ): readonly WriteRequest[] => {
     const { service } = target;
     if (service === null) return [];
-    return listPairs(cache, target).flatMap((pair) =>
-      pair.copy !== null &&
-      isCreatedByRollout(pair.copy, guard) &&
-      (isDeferred || !doesPreviewTargetService(pair, service))
-        ? [buildRetargetPreviewPatch(pair, pair.copy, service, guard.wayBack)]
-        : [],
-    );
+    const requests: WriteRequest[] = [];
+    for (const pair of listPairs(cache, target)) {
+      if (pair.copy === null || !isCreatedByRollout(pair.copy, guard)) continue;
+      if (isDeferred || !doesPreviewTargetService(pair, service))
+        requests.push(buildRetargetPreviewPatch(pair, pair.copy, service, guard.wayBack));
+    }
+    return requests;
   };
   return {
     ...router,
@@ -232,12 +238,11 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
       ),
     creates: (target) => [...(router.creates?.(target) ?? []), ...listPreviewRouteRefs(target)],
     reads: (target) => [...router.reads(target), ...listPreviewRouteRefs(target)],
-    check: (cache, target, original) => [
-      ...router.check(cache, target, original),
-      ...(original !== undefined || target.preview === undefined
-        ? []
-        : checkPreviewSupport(adapters, cache, target, target.preview.cohort)),
-    ],
+    check: (cache, target, original) => {
+      const findings = router.check(cache, target, original);
+      if (original !== undefined || target.preview === undefined) return findings;
+      return [...findings, ...checkPreviewSupport(adapters, cache, target, target.preview.cohort)];
+    },
     current: (cache, target, original) => {
       const traffic = router.current(cache, target, original);
       const previewService = findCohortService(target);
@@ -257,12 +262,11 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
       if (desiredTraffic.cohort === null && hasMatchCohort(target))
         return ok([...planPreviewRemoval(cache, target, guard), ...weightRequests.value]);
       if (desiredTraffic.cohort === null) {
-        const activePairs = listPairs(cache, target).filter(
-          (pair) => pair.copy !== null && !doesPreviewTargetService(pair, service),
-        );
-        const disableRequests = activePairs.flatMap((pair) =>
-          pair.copy === null ? [] : [buildRetargetPreviewPatch(pair, pair.copy, service, guard.holder)],
-        );
+        const disableRequests: WriteRequest[] = [];
+        for (const pair of listPairs(cache, target)) {
+          if (pair.copy !== null && !doesPreviewTargetService(pair, service))
+            disableRequests.push(buildRetargetPreviewPatch(pair, pair.copy, service, guard.holder));
+        }
         return ok([...disableRequests, ...weightRequests.value]);
       }
       const requests: WriteRequest[] = [];
@@ -303,21 +307,3 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
     }),
   };
 };
-
-const checkPreviewSupport = (
-  adapters: readonly PreviewRouteAdapter[],
-  cache: ObjectCache,
-  target: Target,
-  cohort: Cohort,
-): readonly Finding[] =>
-  target.routes.flatMap((ref) => {
-    const adapter = findPreviewAdapter(adapters, ref);
-    if (adapter === null) return [buildPreviewUnsupportedFinding(ref, `${ref.kind} cannot match on headers`, cohort)];
-    const object = getCachedObject(cache, ref);
-    if (object === null || isClaimedByRollout({ object }, target)) return [];
-    const content = adapter.copy(object, target.service ?? '', cohort);
-    const reason = content.ok
-      ? (adapter.describeObstacle?.(readUserRoute(cache, ref, object), cohort) ?? null)
-      : content.problem;
-    return reason === null ? [] : [buildPreviewUnsupportedFinding(ref, reason, cohort)];
-  });

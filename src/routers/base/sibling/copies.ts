@@ -38,6 +38,7 @@ import type { Target } from '../../../model/plan.ts';
 import { asArray, asRecord, asString, toCanonicalJson } from '../../../util/shape.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Json, ok, problem, type Result } from '../../../util/units.ts';
 import { buildFencingTokenTest } from '../patches.ts';
+import type { Unvalidated } from '../typed-fields.ts';
 import type {
   RouteFieldValue,
   RouteLocation,
@@ -78,9 +79,8 @@ const buildCanaryCopyRef = (
 
 export const listCanaryCopyRefs = (target: Target, adapter: SiblingRouteAdapter): readonly ObjectRef[] => {
   const targetWithServices = toTargetWithServices(target);
-  return targetWithServices === null
-    ? []
-    : targetWithServices.routes.map((ref) => buildCanaryCopyRef(ref, targetWithServices, adapter));
+  if (targetWithServices === null) return [];
+  return target.routes.map((ref) => buildCanaryCopyRef(ref, targetWithServices, adapter));
 };
 
 export const listSiblingPairs = (
@@ -88,12 +88,11 @@ export const listSiblingPairs = (
   target: Target,
   adapter: SiblingRouteAdapter,
 ): readonly SiblingPair[] => {
-  const refs = listCanaryCopyRefs(target, adapter);
-  return target.routes.flatMap((ref, index) => {
-    const copyRef = refs[index];
-    return copyRef === undefined
-      ? []
-      : [{ ref, userRoute: getCachedObject(cache, ref), copyRef, copy: getCachedObject(cache, copyRef) }];
+  const targetWithServices = toTargetWithServices(target);
+  if (targetWithServices === null) return [];
+  return target.routes.map((ref) => {
+    const copyRef = buildCanaryCopyRef(ref, targetWithServices, adapter);
+    return { ref, userRoute: getCachedObject(cache, ref), copyRef, copy: getCachedObject(cache, copyRef) };
   });
 };
 
@@ -106,8 +105,8 @@ export const listOwnedSiblingPairs = (
   adapter: SiblingRouteAdapter,
   guard: FencingGuard,
 ): readonly PairWithCopy[] =>
-  listSiblingPairs(cache, target, adapter).flatMap(({ copy, ...pair }) =>
-    copy !== null && isCreatedByRollout(copy, guard) ? [{ ...pair, copy }] : [],
+  listSiblingPairs(cache, target, adapter).filter(
+    (pair): pair is PairWithCopy => pair.copy !== null && isCreatedByRollout(pair.copy, guard),
   );
 
 type PairWithCopy = SiblingPair & { readonly copy: KubeObject };
@@ -130,11 +129,15 @@ export const serializeRouteLocations = (locations: readonly RouteLocation[]): Js
  * Parses the locations that a route had when the rollout started. The saved state comes from the cluster, so malformed
  * entries are dropped.
  */
-export const parseSavedRouteLocations = (original: Json | undefined, ref: ObjectRef): readonly RouteLocation[] =>
-  asArray(asRecord(original)[toCacheKey(ref)]).flatMap((value) => {
-    const signature = asString(asRecord(value)['signature']);
-    return signature === null ? [] : [{ signature, text: asString(asRecord(value)['text']) ?? 'a rule' }];
-  });
+export const parseSavedRouteLocations = (original: Json | undefined, ref: ObjectRef): readonly RouteLocation[] => {
+  const locations: RouteLocation[] = [];
+  for (const value of asArray(asRecord(original)[toCacheKey(ref)])) {
+    const saved: Unvalidated<RouteLocation> = asRecord(value);
+    const signature = asString(saved.signature);
+    if (signature !== null) locations.push({ signature, text: asString(saved.text) ?? 'a rule' });
+  }
+  return locations;
+};
 
 /** Values from the cluster are cut to this many characters, to keep messages readable. */
 const MAX_QUOTED_LENGTH = 80;
@@ -154,10 +157,8 @@ export const describeControllerMismatch = (
     toCanonicalJson(getValueAtPointer(copy, pointer) ?? null) !== toCanonicalJson(value);
   const sharedField = adapter.sharedFields(userRoute).find(differsInCopy);
   if (sharedField === undefined) return null;
-  const [copyValue, userValue] = [
-    formatFieldValue(getValueAtPointer(copy, sharedField.pointer)),
-    formatFieldValue(sharedField.value),
-  ];
+  const copyValue = formatFieldValue(getValueAtPointer(copy, sharedField.pointer));
+  const userValue = formatFieldValue(sharedField.value);
   return `${formatObjectRef(copyRef)}: ${sharedField.text} is ${copyValue}, but ${userValue} in ${formatObjectRef(ref)}. A different controller may serve it`;
 };
 
@@ -252,12 +253,13 @@ const buildCreateCopyRequest = (
   guard: FencingGuard,
 ): WriteRequest => {
   const request = buildManagedCreateRequest(pair.copyRef, adapter.copy(userRoute, target), target, guard);
+  const operations = adapter
+    .write(0)
+    .filter(([, value]) => value !== null)
+    .map(([pointer, value]) => buildAddOperation(pointer, value));
   const canRollBack = readFencingToken(userRoute, guard.wayBack) === guard.wayBack.value;
-  const body = applyJsonPatch(request.body, [
-    ...adapter.write(0).flatMap(([pointer, value]) => (value === null ? [] : [buildAddOperation(pointer, value)])),
-    ...(canRollBack ? [] : [buildRemoveOperation(buildFencingTokenPath(pair.ref.kind, guard.wayBack))]),
-  ]);
-  return { ...request, body };
+  if (!canRollBack) operations.push(buildRemoveOperation(buildFencingTokenPath(pair.ref.kind, guard.wayBack)));
+  return { ...request, body: applyJsonPatch(request.body, operations) };
 };
 
 const isSameJsonValue = (a: unknown, b: unknown): boolean => toCanonicalJson(a ?? null) === toCanonicalJson(b ?? null);
@@ -281,6 +283,8 @@ export const planCanaryCopyWeight = (
   const { ref, userRoute, copyRef, copy } = pair;
   if (copy === null) {
     if (userRoute === null) return problem(`${formatObjectRef(ref)} does not exist`);
+    const createRequest = buildCreateCopyRequest(pair, userRoute, target, adapter, guard);
+    if (share === 0) return ok([createRequest]);
     const initialFields = new Map(adapter.write(0));
     const weightOperations = [
       buildFencingTokenTest(copyRef, guard.holder),
@@ -290,10 +294,7 @@ export const planCanaryCopyWeight = (
         adapter.write(share).filter(([pointer, value]) => !isSameJsonValue(initialFields.get(pointer), value)),
       ),
     ];
-    return ok([
-      buildCreateCopyRequest(pair, userRoute, target, adapter, guard),
-      ...(share === 0 ? [] : [buildJsonPatchRequest(copyRef, weightOperations)]),
-    ]);
+    return ok([createRequest, buildJsonPatchRequest(copyRef, weightOperations)]);
   }
   const changes = adapter
     .write(share)

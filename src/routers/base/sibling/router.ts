@@ -4,37 +4,30 @@ import {
   formatObjectRef,
   getApiGroup,
   type KubeObject,
-  type ObjectCache,
   type ObjectRef,
   type Permission,
   toCacheKey,
+  type WriteRequest,
 } from '../../../kube/objects/objects.ts';
 import { specMentionsService } from '../../../kube/objects/service-host.ts';
 import type { Target } from '../../../model/plan.ts';
 import { type RouterCapabilities, type Traffic, toWeightOnlyTraffic } from '../../../model/traffic.ts';
 import type { TrafficRouter } from '../../../ports/traffic-router.ts';
 import { formatWeight } from '../../../util/format.ts';
-import { type BasisPoints, type Json, ok, problem, type Result } from '../../../util/units.ts';
-import {
-  buildNoStableBackendFinding,
-  checkRouteMetadata,
-  createRouteFinding,
-  isClaimedByRollout,
-} from '../findings.ts';
+import { type BasisPoints, ok, problem, type Result } from '../../../util/units.ts';
 import { listRouteKindPermissions, matchesGroupAndKind, toRouteRef, type UnsplittableKindAdapter } from '../kinds.ts';
-import type { SiblingRouteAdapter, TargetWithServices } from './adapter.ts';
+import type { SiblingRouteAdapter } from './adapter.ts';
+import { checkSiblingRoutes } from './check.ts';
 import {
   buildCopyRollbackPatch,
   buildSameKindListRef,
   describeControllerMismatch,
   describeOutsideRouteEdit,
-  listAddedRouteLocations,
   listCanaryCopyRefs,
   listOwnedSiblingPairs,
   listSiblingPairs,
   planCanaryCopyWeight,
   readCanaryCopyWeight,
-  readUserRoute,
   type SiblingPair,
   serializeRouteLocations,
   toTargetWithServices,
@@ -43,58 +36,6 @@ import {
 /** Downgrades pre-flight errors that appeared during the rollout to warnings. */
 export const toRouteChangedWarnings = (findings: readonly Finding[]): readonly Finding[] =>
   findings.map((finding) => ({ ...finding, rule: 'route-changed', severity: 'warning', code: 'route-changed' }));
-
-const checkRouteBeforeRollout = (
-  pair: SiblingPair & { readonly userRoute: NonNullable<SiblingPair['userRoute']> },
-  target: TargetWithServices,
-  adapter: SiblingRouteAdapter,
-): readonly Finding[] => {
-  const locations = adapter.findLocations(pair.userRoute, target.namespace, target.service);
-  if (!locations.ok) return [createRouteFinding('route-unreadable', pair, `: ${locations.problem}`)];
-  return locations.value.length > 0
-    ? []
-    : [buildNoStableBackendFinding(pair, target.service, adapter.backends(pair.userRoute))];
-};
-
-const checkRouteDuringRollout = (
-  pair: SiblingPair,
-  target: TargetWithServices,
-  adapter: SiblingRouteAdapter,
-  original: Json | undefined,
-): readonly Finding[] =>
-  (original === undefined ? [] : listAddedRouteLocations(pair, target, adapter, original)).map(({ text }) =>
-    createRouteFinding(
-      'route-changed',
-      pair,
-      `: ${text} was added during the rollout and is not in ${formatObjectRef(pair.copyRef)}; its traffic may stay on stable`,
-    ),
-  );
-
-/** Checks that each of the rollout's routes can be split with a canary copy. */
-const checkSiblingRoutes = (
-  cache: ObjectCache,
-  target: Target,
-  adapter: SiblingRouteAdapter,
-  original: Json | undefined,
-): readonly Finding[] => {
-  const targetWithServices = toTargetWithServices(target);
-  if (targetWithServices === null)
-    return target.routes.map((ref) =>
-      createRouteFinding('route-needs-service', { ref }, ' needs a Service that selects the stable pods'),
-    );
-  return listSiblingPairs(cache, target, adapter).flatMap((pair) => {
-    const { ref, userRoute } = pair;
-    if (userRoute === null) return [createRouteFinding('route-missing', pair, ' does not exist')];
-    const isRolloutStarted = isClaimedByRollout({ object: userRoute }, target);
-    return [
-      ...checkRouteMetadata({ ref, object: userRoute }),
-      ...adapter.check(readUserRoute(cache, ref, userRoute), targetWithServices, isRolloutStarted),
-      ...(isRolloutStarted
-        ? checkRouteDuringRollout(pair, targetWithServices, adapter, original)
-        : checkRouteBeforeRollout({ ...pair, userRoute }, targetWithServices, adapter)),
-    ];
-  });
-};
 
 /** Defines a router whose weight is in a second object of the route's kind. */
 export interface SiblingRouterDefinition {
@@ -111,7 +52,7 @@ const listSiblingRouterPermissions = ({ kind, readsSiblings }: SiblingRouteAdapt
   {
     group: getApiGroup(kind),
     resource: kind.plural,
-    verbs: [...(readsSiblings ? ['list'] : []), 'create', 'delete'],
+    verbs: readsSiblings ? ['list', 'create', 'delete'] : ['create', 'delete'],
     why: `create and delete the canary ${kind.kind}`,
   },
 ];
@@ -128,25 +69,6 @@ const buildSiblingRouterCapabilities = ({ adapter, settleMs }: SiblingRouterDefi
   cookie: false,
   mirror: false,
 });
-
-const createRouteAutoDetector =
-  (adapter: SiblingRouteAdapter): TrafficRouter['candidates'] =>
-  (objects, { namespace, name }) =>
-    objects
-      .filter((object) => isDetectableRouteToService(object, adapter, namespace, name))
-      .map((object) => toRouteRef(object, adapter.kind, namespace));
-
-const createRoutesToServicePredicate =
-  (adapter: SiblingRouteAdapter, unsplit: readonly UnsplittableKindAdapter[]): TrafficRouter['routesToService'] =>
-  (object, service) => {
-    const unsplittable = unsplit.find(({ kind }) => matchesGroupAndKind(object, kind));
-    if (unsplittable !== undefined) return unsplittable.routesToService(object, service);
-    if (!matchesGroupAndKind(object, adapter.kind)) return null;
-    const routesToService = adapter.routesToService(object, service);
-    if (routesToService !== null || adapter.handlesObject?.(object) === false) return routesToService;
-    const locations = adapter.findLocations(object, service.namespace, service.name);
-    return locations.ok ? locations.value.length > 0 : specMentionsService(object, service);
-  };
 
 const isDetectableRouteToService = (
   object: KubeObject,
@@ -194,70 +116,6 @@ const readCommonCanaryWeight = (
   return first === null ? problem('there is no route') : ok(first.share);
 };
 
-const createCurrentWeightReader =
-  (adapter: SiblingRouteAdapter): TrafficRouter['current'] =>
-  (cache, target, original) => {
-    const targetWithServices = toTargetWithServices(target);
-    if (targetWithServices === null) return problem(NO_SERVICE_REASON);
-    const pairs = listSiblingPairs(cache, target, adapter);
-    for (const pair of pairs) {
-      const edit = describeOutsideRouteEdit(pair, targetWithServices, adapter, original);
-      if (edit !== null) return problem(edit);
-    }
-    const share = readCommonCanaryWeight(pairs, adapter);
-    return share.ok ? ok(toWeightOnlyTraffic(share.value)) : share;
-  };
-
-const createWeightChangePlanner =
-  (adapter: SiblingRouteAdapter): TrafficRouter['plan'] =>
-  (cache, target, desiredTraffic, guard, original) => {
-    const targetWithServices = toTargetWithServices(target);
-    const unsupportedReason =
-      targetWithServices === null ? NO_SERVICE_REASON : describeUnsupportedTraffic(desiredTraffic, adapter);
-    if (targetWithServices === null || unsupportedReason !== null)
-      return problem(unsupportedReason ?? NO_SERVICE_REASON);
-    const requests = [];
-    for (const pair of listSiblingPairs(cache, target, adapter)) {
-      // Outside edits are ignored at weight 0, because the canary then gets no traffic whatever the routes contain.
-      const edit =
-        desiredTraffic.canary === 0 ? null : describeOutsideRouteEdit(pair, targetWithServices, adapter, original);
-      if (edit !== null) return problem(edit);
-      const pairRequests = planCanaryCopyWeight(pair, targetWithServices, adapter, desiredTraffic.canary, guard);
-      if (!pairRequests.ok) return pairRequests;
-      requests.push(...pairRequests.value);
-    }
-    return ok(requests);
-  };
-
-const createWeightVerifier =
-  (adapter: SiblingRouteAdapter): TrafficRouter['verify'] =>
-  (cache, target, desiredTraffic) => {
-    const pairs = listSiblingPairs(cache, target, adapter);
-    const share = readCommonCanaryWeight(pairs, adapter);
-    const controllerMismatch = pairs
-      .map((pair) => describeControllerMismatch(pair, adapter))
-      .find((mismatch) => mismatch !== null);
-    if (controllerMismatch != null) return { kind: 'refused', code: 'route-changed', reason: controllerMismatch };
-    if (!share.ok) return { kind: 'pending', waitingFor: share.problem };
-    return share.value === desiredTraffic.canary
-      ? { kind: 'reached', rung: 'V0' }
-      : {
-          kind: 'pending',
-          waitingFor: `the canary weight to reach ${formatWeight(desiredTraffic.canary)} (currently ${formatWeight(share.value)})`,
-        };
-  };
-
-const createOriginalRouteRecorder =
-  (adapter: SiblingRouteAdapter): TrafficRouter['original'] =>
-  (cache, target) =>
-    Object.fromEntries(
-      listSiblingPairs(cache, target, adapter).map(({ ref, userRoute }) => {
-        const locations =
-          userRoute === null ? null : adapter.findLocations(userRoute, target.namespace, target.service ?? '');
-        return [toCacheKey(ref), serializeRouteLocations(locations?.ok === true ? locations.value : [])];
-      }),
-    );
-
 /**
  * Creates a router that leaves the user's route unchanged. It adds a copy that routes to the canary and holds the
  * weight, and deletes the copy at the end.
@@ -274,17 +132,61 @@ export const createSiblingRouter = (definition: SiblingRouterDefinition): Traffi
     abilities: buildSiblingRouterCapabilities(definition),
     permissions: listSiblingRouterPermissions(adapter),
     creates: listCopyRefs,
-    candidates: createRouteAutoDetector(adapter),
-    routesToService: createRoutesToServicePredicate(adapter, unsplit),
-    reads: (target) => [
-      ...target.routes,
-      ...listCopyRefs(target),
-      ...(adapter.readsSiblings ? target.routes.slice(0, 1).map(buildSameKindListRef) : []),
-    ],
+    candidates: (objects, service) =>
+      objects
+        .filter((object) => isDetectableRouteToService(object, adapter, service.namespace, service.name))
+        .map((object) => toRouteRef(object, adapter.kind, service.namespace)),
+    routesToService: (object, service) => {
+      const unsplittable = unsplit.find(({ kind }) => matchesGroupAndKind(object, kind));
+      if (unsplittable !== undefined) return unsplittable.routesToService(object, service);
+      if (!matchesGroupAndKind(object, adapter.kind)) return null;
+      const routesToService = adapter.routesToService(object, service);
+      if (routesToService !== null || adapter.handlesObject?.(object) === false) return routesToService;
+      const locations = adapter.findLocations(object, service.namespace, service.name);
+      return locations.ok ? locations.value.length > 0 : specMentionsService(object, service);
+    },
+    reads: (target) => {
+      const refs = [...target.routes, ...listCopyRefs(target)];
+      const [firstRoute] = target.routes;
+      return adapter.readsSiblings && firstRoute !== undefined ? [...refs, buildSameKindListRef(firstRoute)] : refs;
+    },
     check: (cache, target, original) => checkSiblingRoutes(cache, target, adapter, original),
-    original: createOriginalRouteRecorder(adapter),
-    current: createCurrentWeightReader(adapter),
-    plan: createWeightChangePlanner(adapter),
+    original: (cache, target) =>
+      Object.fromEntries(
+        listSiblingPairs(cache, target, adapter).map(({ ref, userRoute }) => {
+          const locations =
+            userRoute === null ? null : adapter.findLocations(userRoute, target.namespace, target.service ?? '');
+          return [toCacheKey(ref), serializeRouteLocations(locations?.ok === true ? locations.value : [])];
+        }),
+      ),
+    current: (cache, target, original) => {
+      const targetWithServices = toTargetWithServices(target);
+      if (targetWithServices === null) return problem(NO_SERVICE_REASON);
+      const pairs = listSiblingPairs(cache, target, adapter);
+      for (const pair of pairs) {
+        const edit = describeOutsideRouteEdit(pair, targetWithServices, adapter, original);
+        if (edit !== null) return problem(edit);
+      }
+      const share = readCommonCanaryWeight(pairs, adapter);
+      return share.ok ? ok(toWeightOnlyTraffic(share.value)) : share;
+    },
+    plan: (cache, target, desiredTraffic, guard, original) => {
+      const targetWithServices = toTargetWithServices(target);
+      if (targetWithServices === null) return problem(NO_SERVICE_REASON);
+      const unsupportedReason = describeUnsupportedTraffic(desiredTraffic, adapter);
+      if (unsupportedReason !== null) return problem(unsupportedReason);
+      const requests: WriteRequest[] = [];
+      for (const pair of listSiblingPairs(cache, target, adapter)) {
+        // Outside edits are ignored at weight 0, because the canary then gets no traffic whatever the routes contain.
+        const edit =
+          desiredTraffic.canary === 0 ? null : describeOutsideRouteEdit(pair, targetWithServices, adapter, original);
+        if (edit !== null) return problem(edit);
+        const pairRequests = planCanaryCopyWeight(pair, targetWithServices, adapter, desiredTraffic.canary, guard);
+        if (!pairRequests.ok) return pairRequests;
+        requests.push(...pairRequests.value);
+      }
+      return ok(requests);
+    },
     planRollback: (cache, target, guard) =>
       listOwnedSiblingPairs(cache, target, adapter, guard)
         .filter(({ copy }) => adapter.read(copy) !== 0)
@@ -293,7 +195,20 @@ export const createSiblingRouter = (definition: SiblingRouterDefinition): Traffi
       listOwnedSiblingPairs(cache, target, adapter, guard).map((pair) => buildCopyRollbackPatch(pair, adapter, guard)),
     restore: (cache, target, _original, guard) =>
       listCopyRefs(target).flatMap((ref) => buildManagedDeleteRequest(cache, ref, guard) ?? []),
-    verify: createWeightVerifier(adapter),
+    verify: (cache, target, desiredTraffic) => {
+      const pairs = listSiblingPairs(cache, target, adapter);
+      for (const pair of pairs) {
+        const mismatch = describeControllerMismatch(pair, adapter);
+        if (mismatch !== null) return { kind: 'refused', code: 'route-changed', reason: mismatch };
+      }
+      const share = readCommonCanaryWeight(pairs, adapter);
+      if (!share.ok) return { kind: 'pending', waitingFor: share.problem };
+      if (share.value === desiredTraffic.canary) return { kind: 'reached', rung: 'V0' };
+      return {
+        kind: 'pending',
+        waitingFor: `the canary weight to reach ${formatWeight(desiredTraffic.canary)} (currently ${formatWeight(share.value)})`,
+      };
+    },
     fields: (_cache, target) =>
       Object.fromEntries(listCopyRefs(target).map((ref) => [toCacheKey(ref), [adapter.field]])),
   };

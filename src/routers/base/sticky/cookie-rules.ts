@@ -74,15 +74,18 @@ interface CookieRule {
 const listSpecRules = ({ list }: CookieRuleFormat, { object }: StickyRoute): readonly UnknownRecord[] =>
   asArray(asRecord(object['spec'])[list]).map(asRecord);
 
-const listCookieRules = (format: CookieRuleFormat, route: StickyRoute): readonly CookieRule[] =>
-  listSpecRules(format, route).flatMap((fields, index) =>
-    VERSIONS.filter((version) => jsonContainsText(fields[format.matches], `${route.cookie.name}=${version}`)).map(
-      (version) => ({
-        ...{ index, fields, version },
-        pins: jsonContainsText(fields[format.matches], buildVersionCookiePattern(route, version, true)),
-      }),
-    ),
-  );
+const listCookieRules = (format: CookieRuleFormat, route: StickyRoute): readonly CookieRule[] => {
+  const cookieRules: CookieRule[] = [];
+  for (const [index, fields] of listSpecRules(format, route).entries()) {
+    const matches = fields[format.matches];
+    for (const version of VERSIONS) {
+      if (!jsonContainsText(matches, `${route.cookie.name}=${version}`)) continue;
+      const pins = jsonContainsText(matches, buildVersionCookiePattern(route, version, true));
+      cookieRules.push({ index, fields, version, pins });
+    }
+  }
+  return cookieRules;
+};
 
 /**
  * Hides the cookie rules by replacing them with empty rules, so that other rules keep their indexes. Those at the end
@@ -91,11 +94,12 @@ const listCookieRules = (format: CookieRuleFormat, route: StickyRoute): readonly
 const withoutCookieRules = (format: CookieRuleFormat, route: StickyRoute): KubeObject => {
   const cookieRuleIndexes = new Set(listCookieRules(format, route).map(({ index }) => index));
   if (cookieRuleIndexes.size === 0) return route.object;
-  const specRules = asArray(asRecord(route.object['spec'])[format.list]);
+  const spec = asRecord(route.object['spec']);
+  const specRules = asArray(spec[format.list]);
   const rules = specRules
     .slice(0, specRules.findLastIndex((_, index) => !cookieRuleIndexes.has(index)) + 1)
     .map((rule, index) => (cookieRuleIndexes.has(index) ? {} : rule));
-  return { ...route.object, spec: cloneJsonWithChanges({ ...asRecord(route.object['spec']), [format.list]: rules }) };
+  return { ...route.object, spec: cloneJsonWithChanges({ ...spec, [format.list]: rules }) };
 };
 
 const readWeightedRules = (
@@ -118,11 +122,14 @@ type SplitRule = SourceRule & Readonly<Record<StickyVersion, Backend>>;
  * Lists the rules that have both a stable and a canary backend. A rule that was added during the rollout has no canary
  * backend, and stays on stable.
  */
-const listSplitRules = (format: CookieRuleFormat, route: StickyRoute): readonly SplitRule[] =>
-  listStableSourceRules(format, route).flatMap((source) => {
-    const [{ stable = null, canary = null } = {}] = pairStableAndCanaryBackends(source.rule).pairs;
-    return stable === null || canary === null ? [] : [{ ...source, stable, canary }];
-  });
+const listSplitRules = (format: CookieRuleFormat, route: StickyRoute): readonly SplitRule[] => {
+  const splitRules: SplitRule[] = [];
+  for (const source of listStableSourceRules(format, route)) {
+    const [pair] = pairStableAndCanaryBackends(source.rule).pairs;
+    if (pair?.canary) splitRules.push({ ...source, stable: pair.stable, canary: pair.canary });
+  }
+  return splitRules;
+};
 
 const buildBackendHeaders = (
   format: CookieRuleFormat,
@@ -143,10 +150,8 @@ const buildSetCookieOperations = (
   backend: Backend,
   value: string | null,
 ): readonly PatchOperation[] => {
-  const [pointer, desiredHeaders] = [
-    `${backend.at}/${format.headers}`,
-    buildBackendHeaders(format, route, backend, value),
-  ];
+  const pointer = `${backend.at}/${format.headers}`;
+  const desiredHeaders = buildBackendHeaders(format, route, backend, value);
   if (toCanonicalJson(desiredHeaders ?? null) === toCanonicalJson(backend.fields[format.headers] ?? null)) return [];
   return [
     desiredHeaders === undefined ? buildRemoveOperation(pointer) : buildAddOperation(pointer, desiredHeaders as Json),
@@ -207,11 +212,8 @@ const buildStickySessionOperations = (
     ),
   );
   const desiredRules = buildIndexedCookieRules(format, route, shouldPin);
-  if (
-    toCanonicalJson(desiredRules) ===
-    toCanonicalJson(listCookieRules(format, route).map(({ index, fields }) => [index, fields]))
-  )
-    return cookieOperations;
+  const existingRules = listCookieRules(format, route).map(({ index, fields }) => [index, fields]);
+  if (toCanonicalJson(desiredRules) === toCanonicalJson(existingRules)) return cookieOperations;
   const addOperations = desiredRules.map(([index, rule]) => buildAddOperation(`/spec/${format.list}/${index}`, rule));
   return [...cookieOperations, ...buildRemoveCookieRulesOperations(format, route), ...addOperations];
 };
@@ -265,9 +267,12 @@ const checkRuleSupportsStickiness = (
     return rejectRule('splits traffic between several backends', 'Make stable its only backend, or remove `sticky`.');
   if (mentionsHeader(fields[format.matches], 'cookie'))
     return rejectRule('already matches on the Cookie header', 'Remove that match, or remove `sticky`.');
-  return mentionsHeader(fields, 'set-cookie')
-    ? rejectRule('already changes the Set-Cookie header', 'Set that cookie in the application, or remove `sticky`.')
-    : [];
+  if (mentionsHeader(fields, 'set-cookie'))
+    return rejectRule(
+      'already changes the Set-Cookie header',
+      'Set that cookie in the application, or remove `sticky`.',
+    );
+  return [];
 };
 
 export const createCookieRulesAdapter = (format: CookieRuleFormat): StickyAdapter => ({
@@ -280,7 +285,10 @@ export const createCookieRulesAdapter = (format: CookieRuleFormat): StickyAdapte
     ];
   },
   hide: (route) => withoutCookieRules(format, route),
-  listPinnedVersions: (route) => listCookieRules(format, route).flatMap(({ pins, version }) => (pins ? [version] : [])),
+  listPinnedVersions: (route) =>
+    listCookieRules(format, route)
+      .filter(({ pins }) => pins)
+      .map(({ version }) => version),
   isPinned: (route) => isRouteFullyPinned(format, route),
   write: (route, shouldPin) => buildStickySessionOperations(format, route, shouldPin),
   release: (route) => buildUnpinCanaryOperations(format, route),

@@ -23,7 +23,9 @@ const listStickyRoutes = (cache: ObjectCache, target: Target, original?: Json): 
   const { sticky: cookie } = target;
   if (cookie === undefined) return [];
   return listExistingRoutes(cache, target).map((route) => ({
-    ...{ ...route, target, cookie },
+    ...route,
+    target,
+    cookie,
     original: (asRecord(original)[toStickyStateKey(route)] ?? null) as Json,
   }));
 };
@@ -53,26 +55,18 @@ const readStickySessionState = (
 
 /** Adds operations to each route's weight patch, so that no proxy sees new weights with old sticky session settings. */
 const mergeIntoForwardPatches = (
-  requests: readonly WriteRequest[],
+  weightRequests: readonly WriteRequest[],
   routes: readonly StickyRoute[],
   guard: FencingGuard,
   buildOperations: (route: StickyRoute) => readonly PatchOperation[],
-): readonly WriteRequest[] =>
-  routes.reduce((mergedRequests, route) => {
+): readonly WriteRequest[] => {
+  let requests = weightRequests;
+  for (const route of routes) {
     const guards = [...buildUnchangedSpecTests(route.object), buildFencingTokenTest(route.ref, guard.holder)];
-    return mergeOperationsIntoPatch(
-      mergedRequests,
-      route.ref,
-      guards,
-      buildOperations({ ...route, object: applyPendingPatches(mergedRequests, route) }),
-    );
-  }, requests);
-
-const hideCookieRulesInCache = ({ hide }: StickyAdapter, cache: ObjectCache, target: Target): ObjectCache => {
-  const routes = listStickyRoutes(cache, target);
-  if (hide === undefined || routes.length === 0) return cache;
-  const filteredRoutes = routes.map((route) => [toCacheKey(route.ref), hide(route)] as const);
-  return { ...cache, objects: new Map([...cache.objects, ...filteredRoutes]) };
+    const operations = buildOperations({ ...route, object: applyPendingPatches(requests, route) });
+    requests = mergeOperationsIntoPatch(requests, route.ref, guards, operations);
+  }
+  return requests;
 };
 
 /**
@@ -80,40 +74,42 @@ const hideCookieRulesInCache = ({ hide }: StickyAdapter, cache: ObjectCache, tar
  * see its cookie rules.
  */
 export const withStickySessions = (router: TrafficRouter, adapter: StickyAdapter): TrafficRouter => {
-  const withoutCookieRules = (cache: ObjectCache, target: Target): ObjectCache =>
-    hideCookieRulesInCache(adapter, cache, target);
+  const withoutCookieRules = (cache: ObjectCache, target: Target): ObjectCache => {
+    const routes = listStickyRoutes(cache, target);
+    if (adapter.hide === undefined || routes.length === 0) return cache;
+    const objects = new Map(cache.objects);
+    for (const route of routes) objects.set(toCacheKey(route.ref), adapter.hide(route));
+    return { ...cache, objects };
+  };
   const addUnpinOperations = (
-    requests: readonly WriteRequest[],
+    weightRequests: readonly WriteRequest[],
     routes: readonly StickyRoute[],
     guard: FencingGuard,
-  ): readonly WriteRequest[] =>
-    routes.reduce(
-      (mergedRequests, route) =>
-        mergeOperationsIntoPatch(
-          mergedRequests,
-          route.ref,
-          [buildFencingTokenTest(route.ref, guard.wayBack)],
-          adapter.release(route),
-        ),
-      requests,
-    );
-  const readCurrentTraffic: TrafficRouter['current'] = (cache, target, original) => {
-    const traffic = router.current(withoutCookieRules(cache, target), target, original);
-    if (!traffic.ok) return traffic;
-    const pinning = readStickySessionState(adapter, listStickyRoutes(cache, target), traffic.value.canary);
-    if (!pinning.ok) return pinning;
-    return pinning.value ? ok({ ...traffic.value, sticky: true }) : traffic;
+  ): readonly WriteRequest[] => {
+    let requests = weightRequests;
+    for (const route of routes) {
+      const guards = [buildFencingTokenTest(route.ref, guard.wayBack)];
+      requests = mergeOperationsIntoPatch(requests, route.ref, guards, adapter.release(route));
+    }
+    return requests;
   };
   return {
     ...router,
     sticky: adapter.kinds,
-    current: readCurrentTraffic,
-    check: (cache, target, original) => [
-      ...router.check(withoutCookieRules(cache, target), target, original),
-      ...listStickyRoutes(cache, target).flatMap((route) =>
-        isClaimedByRollout(route, target) ? [] : adapter.check(route),
-      ),
-    ],
+    current: (cache, target, original) => {
+      const traffic = router.current(withoutCookieRules(cache, target), target, original);
+      if (!traffic.ok) return traffic;
+      const pinning = readStickySessionState(adapter, listStickyRoutes(cache, target), traffic.value.canary);
+      if (!pinning.ok) return pinning;
+      return pinning.value ? ok({ ...traffic.value, sticky: true }) : traffic;
+    },
+    check: (cache, target, original) => {
+      const findings = [...router.check(withoutCookieRules(cache, target), target, original)];
+      for (const route of listStickyRoutes(cache, target)) {
+        if (!isClaimedByRollout(route, target)) findings.push(...adapter.check(route));
+      }
+      return findings;
+    },
     original: (cache, target) => {
       const originalWeights = router.original(withoutCookieRules(cache, target), target);
       const stickyOriginals = listStickyRoutes(cache, target).map((route) => [

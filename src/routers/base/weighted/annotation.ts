@@ -48,7 +48,8 @@ export const parseAnnotationObject = (object: KubeObject, key: string): { readon
  */
 export const parseAnnotationList = ({ metadata }: KubeObject, key: string): readonly Json[] | null => {
   const text = metadata.annotations?.[key];
-  const list = text === undefined ? [] : parseJsonObject(`{"list":${text}}`)?.['list'];
+  if (text === undefined) return [];
+  const { list } = parseJsonObject(`{"list":${text}}`) ?? {};
   return Array.isArray(list) ? list : null;
 };
 
@@ -106,9 +107,9 @@ export const encodeAnnotationOperations = (
   if (contentOperations.length === 0) return otherOperations;
   const text = object.metadata.annotations?.[key];
   const pointer = buildAnnotationPointer(key);
-  const oldTextTests = shouldTestOldText
-    ? [text === undefined ? buildTestAbsentOperation(pointer) : buildTestOperation(pointer, text)]
-    : [];
+  const oldTextTests: PatchOperation[] = [];
+  if (shouldTestOldText)
+    oldTextTests.push(text === undefined ? buildTestAbsentOperation(pointer) : buildTestOperation(pointer, text));
   // There is nothing to remove from an absent annotation.
   if (text === undefined && contentOperations.every(({ op }) => op === 'remove'))
     return [...oldTextTests, ...otherOperations];

@@ -1,5 +1,5 @@
 // Builds the JSON Patches that set a route's weights and that roll them back.
-import { buildFencingTokenPath, type FencingToken } from '../../../kube/objects/fencing-tokens.ts';
+import type { FencingToken } from '../../../kube/objects/fencing-tokens.ts';
 import {
   applyJsonPatch,
   buildAddOperation,
@@ -7,8 +7,9 @@ import {
   buildTestOperation,
   type PatchOperation,
 } from '../../../kube/objects/json-patch.ts';
-import type { KubeObject, WriteRequest } from '../../../kube/objects/objects.ts';
+import type { WriteRequest } from '../../../kube/objects/objects.ts';
 import { type BasisPoints, ok, problem, type Result } from '../../../util/units.ts';
+import { applyPendingPatches, buildFencingTokenTest } from '../patches.ts';
 import {
   type Backend,
   getWeightLimits,
@@ -26,6 +27,7 @@ import {
   recordOriginalRuleWeights,
 } from './record.ts';
 import {
+  hasCanaryBackend,
   hasStableBackend,
   listBackendsByRole,
   pairStableAndCanaryBackends,
@@ -53,16 +55,13 @@ export const setWeightUnconditionally: SetWeight = ({ weightAt }, weight) => [bu
 export const setWeightIfChanged: SetWeight = (backend, weight) =>
   backend.weight === weight && (backend.written ?? weight) === weight ? [] : setWeightUnconditionally(backend, weight);
 
-const buildRouteTokenTest = (route: WeightedRoute, token: FencingToken): PatchOperation =>
-  buildTestOperation(buildFencingTokenPath(route.ref.kind, token), token.value);
-
-const filterNonEmptyChanges = (changes: readonly RuleChange[]): readonly RuleChange[] =>
-  changes.filter(({ operations }) => operations.length > 0);
-
-const toJsonPatchOperations = (changes: readonly RuleChange[]): readonly PatchOperation[] => [
-  ...filterNonEmptyChanges(changes).flatMap(({ testedBackends }) => testedBackends.flatMap(({ identity }) => identity)),
-  ...filterNonEmptyChanges(changes).flatMap(({ operations }) => operations),
-];
+const toJsonPatchOperations = (changes: readonly RuleChange[]): readonly PatchOperation[] => {
+  const nonEmptyChanges = changes.filter(({ operations }) => operations.length > 0);
+  return [
+    ...nonEmptyChanges.flatMap(({ testedBackends }) => testedBackends.flatMap(({ identity }) => identity)),
+    ...nonEmptyChanges.flatMap(({ operations }) => operations),
+  ];
+};
 
 const buildRoutePatch = (
   route: WeightedRoute,
@@ -102,15 +101,14 @@ export const buildForwardRoutePatch = (
   changes: readonly RuleChange[],
 ): readonly WriteRequest[] => {
   const { uid } = route.object.metadata;
-  const identity = [
-    ...(uid === undefined ? [] : [buildTestOperation('/metadata/uid', uid)]),
-    ...buildUnchangedRouteTests(route),
-  ];
+  const guards: PatchOperation[] = [];
+  if (uid !== undefined) guards.push(buildTestOperation('/metadata/uid', uid));
+  guards.push(...buildUnchangedRouteTests(route), buildFencingTokenTest(route.ref, holderToken));
   const needsDefinitions = changes.some(({ hasCanary }) => hasCanary);
   const definitions =
     (needsDefinitions ? adapter.define?.(route, serviceNames) : adapter.undefine?.(route, serviceNames)) ?? [];
   const operations = [...toJsonPatchOperations(changes), ...definitions];
-  return buildRoutePatch(route, adapter, [...identity, buildRouteTokenTest(route, holderToken)], operations, true);
+  return buildRoutePatch(route, adapter, guards, operations, true);
 };
 
 /**
@@ -127,27 +125,10 @@ export const buildRollbackRoutePatch = (
   buildRoutePatch(
     route,
     adapter,
-    [buildRouteTokenTest(route, rollbackToken)],
+    [buildFencingTokenTest(route.ref, rollbackToken)],
     toJsonPatchOperations(changes),
     shouldTestOldText,
   );
-
-/**
- * Returns a rule's stable and canary backend pairs. Fails with a message if an outside edit changed their number or
- * left a canary backend unpaired.
- */
-const validateBackendPairs = (
-  rule: RouteRule,
-  record: RuleRecord,
-  serviceNames: ServiceNames,
-): Result<ReturnType<typeof pairStableAndCanaryBackends>['pairs'], string> => {
-  const { pairs, strays } = pairStableAndCanaryBackends(rule);
-  if (pairs.length !== record.stable.length)
-    return problem(
-      `${rule.text} had ${record.stable.length} backends for Service ${serviceNames.service} and now has ${pairs.length}`,
-    );
-  return strays.length > 0 ? problem(`${rule.text} has a canary backend without a matching stable backend`) : ok(pairs);
-};
 
 /**
  * Multiplies the other backends' weights by the same factor as stable's. Fails if one of those weights was edited
@@ -182,9 +163,13 @@ export const planRuleWeightChange = (
     canary,
   }: { readonly adapter: RouteAdapter; readonly serviceNames: ServiceNames; readonly canary: BasisPoints },
 ): Result<RuleChange, string> => {
-  const pairs = validateBackendPairs(rule, record, serviceNames);
+  const { pairs, strays } = pairStableAndCanaryBackends(rule);
+  if (pairs.length !== record.stable.length)
+    return problem(
+      `${rule.text} had ${record.stable.length} backends for Service ${serviceNames.service} and now has ${pairs.length}`,
+    );
+  if (strays.length > 0) return problem(`${rule.text} has a canary backend without a matching stable backend`);
   const scaleOperations = scaleOtherBackendWeights(rule, record);
-  if (!pairs.ok) return pairs;
   if (!scaleOperations.ok) return scaleOperations;
   const keepsCanaryBackend = canary > 0 || adapter.zeroWeightEntry;
   const limits = getWeightLimits(adapter, route.object);
@@ -192,38 +177,36 @@ export const planRuleWeightChange = (
   if (limits.sum !== undefined && sumBackendWeights(listBackendsByRole(rule, 'foreign')) > 0)
     return problem(`${rule.text} now has other weighted backends, and all weights must add up to ${limits.sum.total}`);
   // The rule has no canary backend and does not need one.
-  if (!keepsCanaryBackend && pairs.value.every(({ canary: entry }) => entry === null))
+  if (!keepsCanaryBackend && !hasCanaryBackend(rule))
     return ok({ testedBackends: [], operations: [], hasCanary: false });
+
+  const testedBackends: Backend[] = [];
   const weightOperations: PatchOperation[] = [];
   const listOperations: PatchOperation[] = [];
-  const originals = matchOriginalStableWeights(
-    record,
-    pairs.value.map(({ stable }) => stable),
-  );
-  for (const [index, { stable, canary: entry }] of pairs.value.entries()) {
+  const originals = matchOriginalStableWeights(record, listBackendsByRole(rule, 'stable'));
+  for (const [index, { stable, canary: canaryBackend }] of pairs.entries()) {
     const desiredWeights = computeBackendPairWeights(record, originals[index], canary, limits);
-    if (
-      roundWeight(desiredWeights.canary * 10_000) !==
-      roundWeight(canary * roundWeight(desiredWeights.stable + desiredWeights.canary))
-    )
+    const totalWeight = roundWeight(desiredWeights.stable + desiredWeights.canary);
+    if (roundWeight(desiredWeights.canary * 10_000) !== roundWeight(canary * totalWeight))
       return problem(`${rule.text} supports only whole percentages`);
-    const insertSetsStableWeight =
-      entry === null && keepsCanaryBackend && adapter.insertSetsStableWeight?.(rule) === true;
-    // An omitted weight may have a different default once the canary backend is added, so stable's weight is written
-    // even if it seems correct.
-    const setStableWeight = entry === null && stable.written === null ? setWeightUnconditionally : setWeightIfChanged;
-    if (!insertSetsStableWeight && (entry !== null || keepsCanaryBackend))
-      weightOperations.push(...setStableWeight(stable, desiredWeights.stable));
-    if (entry === null && keepsCanaryBackend)
+    testedBackends.push(stable);
+    if (canaryBackend !== null) {
+      testedBackends.push(canaryBackend);
+      weightOperations.push(...setWeightIfChanged(stable, desiredWeights.stable));
+      if (keepsCanaryBackend) weightOperations.push(...setWeightIfChanged(canaryBackend, desiredWeights.canary));
+    } else if (keepsCanaryBackend) {
+      // An omitted weight may have a different default once the canary backend is added, so stable's weight is written
+      // even if it seems correct.
+      const setStableWeight = stable.written === null ? setWeightUnconditionally : setWeightIfChanged;
+      if (adapter.insertSetsStableWeight?.(rule) !== true)
+        weightOperations.push(...setStableWeight(stable, desiredWeights.stable));
       listOperations.unshift(...adapter.insert(rule, stable, desiredWeights, serviceNames, route.object));
-    if (entry !== null && keepsCanaryBackend)
-      weightOperations.push(...setWeightIfChanged(entry, desiredWeights.canary));
+    }
   }
   // Canary backends are removed at their own positions, because the list may have been reordered.
   if (!keepsCanaryBackend) listOperations.push(...buildRemoveCanaryBackendOperations(route, rule, adapter));
-  const entries = pairs.value.flatMap(({ stable, canary: entry }) => [stable, ...(entry === null ? [] : [entry])]);
   return ok({
-    testedBackends: [...entries, ...listOtherBackendsToScale(rule, record)],
+    testedBackends: [...testedBackends, ...listOtherBackendsToScale(rule, record)],
     // Indexes refer to the original list, so insertions and removals come last and start from the end of the list.
     operations: [...weightOperations, ...scaleOperations.value, ...listOperations],
     hasCanary: keepsCanaryBackend,
@@ -236,7 +219,9 @@ export const buildRemoveCanaryBackendOperations = (
   rule: RouteRule,
   adapter: RouteAdapter,
 ): readonly PatchOperation[] =>
-  [...listBackendsByRole(rule, 'canary')].reverse().flatMap((backend) => adapter.remove(rule, backend, object));
+  listBackendsByRole(rule, 'canary')
+    .toReversed()
+    .flatMap((backend) => adapter.remove(rule, backend, object));
 
 /**
  * Builds a JSON Patch test that the resulting backend list is as planned, for weights with a fixed total. If other
@@ -297,8 +282,10 @@ export const planRuleRollback = (
   // If the weights have a fixed total, other backends may hold all of it by now.
   const requiredTotal = adapter.limits.sum?.total;
   const missingWeight = requiredTotal === undefined ? 1 : Math.max(0, requiredTotal - sumBackendWeights(rule.backends));
+  // The first stable backend also gets the weight that belongs to no pair.
+  const unpairedWeight = sumBackendWeights(strays) + (isEmpty ? missingWeight : 0);
   const stableOperations = pairs.flatMap(({ stable, canary }) => {
-    const extraWeight = stable === first.stable ? sumBackendWeights(strays) + (isEmpty ? missingWeight : 0) : 0;
+    const extraWeight = stable === first.stable ? unpairedWeight : 0;
     return set(stable, roundWeight(stable.weight + (canary?.weight ?? 0) + extraWeight));
   });
   const canaryOperations = adapter.zeroWeightEntry
@@ -327,22 +314,15 @@ export const withCanaryBackendsAdded = (
   serviceNames: ServiceNames,
   holderToken: FencingToken,
 ): WeightedRoute => {
-  if (serviceNames.canaryService === null || route.rules.some((rule) => listBackendsByRole(rule, 'canary').length > 0))
-    return route;
+  if (serviceNames.canaryService === null || route.rules.some(hasCanaryBackend)) return route;
   const limits = getWeightLimits(adapter, route.object);
-  const changes = route.rules.filter(hasStableBackend).flatMap((rule) => {
-    const change = planRuleWeightChange(route, rule, recordOriginalRuleWeights(rule, limits), {
-      adapter,
-      serviceNames,
-      canary: PLACEHOLDER_WEIGHT,
-    });
-    return change.ok ? [change.value] : [];
-  });
-  const object: KubeObject = buildForwardRoutePatch(route, adapter, serviceNames, holderToken, changes).reduce(
-    (patchedObject, { body }) =>
-      JSON.parse(JSON.stringify(applyJsonPatch(patchedObject, body as readonly PatchOperation[]))),
-    JSON.parse(JSON.stringify(route.object)),
-  );
+  const changes: RuleChange[] = [];
+  for (const rule of route.rules.filter(hasStableBackend)) {
+    const record = recordOriginalRuleWeights(rule, limits);
+    const change = planRuleWeightChange(route, rule, record, { adapter, serviceNames, canary: PLACEHOLDER_WEIGHT });
+    if (change.ok) changes.push(change.value);
+  }
+  const object = applyPendingPatches(buildForwardRoutePatch(route, adapter, serviceNames, holderToken, changes), route);
   const rules = adapter.rules(object, serviceNames);
   return rules.ok ? { ...route, object, rules: rules.value } : route;
 };

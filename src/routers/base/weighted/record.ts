@@ -3,9 +3,9 @@ import { formatObjectRef, toCacheKey } from '../../../kube/objects/objects.ts';
 import { formatWeight } from '../../../util/format.ts';
 import { asArray, asCount, asRecord, asString } from '../../../util/shape.ts';
 import { type BasisPoints, type Json, ok, problem, type Result } from '../../../util/units.ts';
+import type { Unvalidated } from '../typed-fields.ts';
 import type {
   Backend,
-  BackendRole,
   OriginalWeight,
   RouteRule,
   RuleRecord,
@@ -17,6 +17,7 @@ import type {
 import {
   countIncrementsPerWeightUnit,
   getWeightResolution,
+  hasCanaryBackend,
   hasStableBackend,
   listBackendsByRole,
   pairStableAndCanaryBackends,
@@ -120,9 +121,32 @@ export const serializeOriginalWeights = (route: WeightedRoute, limits: WeightLim
     .filter(hasStableBackend)
     .map((rule) => JSON.parse(JSON.stringify(recordOriginalRuleWeights(rule, limits))));
 
-const parseOriginalWeight = (value: unknown): OriginalWeight => {
-  const { written, counts } = asRecord(value);
-  return { written: parseBackendWeight(written, 2), counts: parseBackendWeight(counts, 2) ?? 1 };
+type SavedWeight = Unvalidated<RuleRecord['stable'][number] & RuleRecord['foreign'][number]>;
+
+const parseOriginalWeight = ({ written, counts }: SavedWeight): OriginalWeight => ({
+  written: parseBackendWeight(written, 2),
+  counts: parseBackendWeight(counts, 2) ?? 1,
+});
+
+/** Parses one saved rule record. Returns null if it is malformed. */
+const parseSavedRuleRecord = (value: unknown): RuleRecord | null => {
+  const saved: Unvalidated<RuleRecord> = asRecord(value);
+  const index = asCount(saved.index);
+  const signature = asString(saved.signature);
+  const factor = asCount(saved.factor);
+  if (index === null || signature === null || factor === 0) return null;
+
+  const stable = asArray(saved.stable)
+    .map(asRecord)
+    .map((entry: SavedWeight) => ({ ...parseOriginalWeight(entry), pair: asString(entry.pair) }));
+  const foreign: RuleRecord['foreign'][number][] = [];
+  for (const item of asArray(saved.foreign)) {
+    const entry: SavedWeight = asRecord(item);
+    const key = asString(entry.key);
+    if (key !== null) foreign.push({ key, ...parseOriginalWeight(entry) });
+  }
+  const text = asString(saved.text) ?? `rule ${index}`;
+  return { index, text, signature, factor, stable, foreign, form: (saved.form ?? null) as Json };
 };
 
 /** Parses a route's saved rule records. The saved state comes from the cluster, so malformed records are dropped. */
@@ -130,30 +154,9 @@ export const parseSavedRuleRecords = (
   original: Json | undefined,
   { ref }: Pick<WeightedRoute, 'ref'>,
 ): readonly RuleRecord[] =>
-  asArray(asRecord(original)[toCacheKey(ref)]).flatMap((value) => {
-    const { index, text, signature, factor, stable, foreign, form } = asRecord(value);
-    const [ruleIndex, ruleSignature] = [asCount(index), asString(signature)];
-    const scaleFactor = factor === null ? null : asCount(factor);
-    if (ruleIndex === null || ruleSignature === null || scaleFactor === 0) return [];
-    const foreignWeights = asArray(foreign).flatMap((entry) => {
-      const key = asString(asRecord(entry)['key']);
-      return key === null ? [] : [{ key, ...parseOriginalWeight(entry) }];
-    });
-    return [
-      {
-        index: ruleIndex,
-        text: asString(text) ?? `rule ${ruleIndex}`,
-        signature: ruleSignature,
-        factor: scaleFactor,
-        stable: asArray(stable).map((entry) => ({
-          ...parseOriginalWeight(entry),
-          pair: asString(asRecord(entry)['pair']),
-        })),
-        foreign: foreignWeights,
-        form: (form ?? null) as Json,
-      },
-    ];
-  });
+  asArray(asRecord(original)[toCacheKey(ref)])
+    .map(parseSavedRuleRecord)
+    .filter((record) => record !== null);
 
 export interface RuleMatchResult {
   readonly recordedRules: readonly { readonly record: RuleRecord; readonly rule: RouteRule | null }[];
@@ -168,7 +171,6 @@ export interface RuleMatchResult {
  * conditions first, and then by their canary backend.
  */
 export const matchRecordsToRules = (route: WeightedRoute, records: readonly RuleRecord[]): RuleMatchResult => {
-  const hasBackendRole = (role: BackendRole) => (rule: RouteRule) => listBackendsByRole(rule, role).length > 0;
   const rulesByRecord = new Map<RuleRecord, RouteRule>();
   const assignMatchingRules = (isMatch: (record: RuleRecord, rule: RouteRule) => boolean): void => {
     for (const record of records.filter((candidate) => !rulesByRecord.has(candidate))) {
@@ -177,33 +179,30 @@ export const matchRecordsToRules = (route: WeightedRoute, records: readonly Rule
       if (rule !== undefined) rulesByRecord.set(record, rule);
     }
   };
-  assignMatchingRules((record, rule) => record.signature === rule.signature && hasBackendRole('canary')(rule));
-  assignMatchingRules((record, rule) => record.signature === rule.signature && hasBackendRole('stable')(rule));
-  assignMatchingRules((_record, rule) => hasBackendRole('canary')(rule));
+  assignMatchingRules((record, rule) => record.signature === rule.signature && hasCanaryBackend(rule));
+  assignMatchingRules((record, rule) => record.signature === rule.signature && hasStableBackend(rule));
+  assignMatchingRules((_record, rule) => hasCanaryBackend(rule));
   assignMatchingRules((record, rule) => record.signature === rule.signature);
   const unmatchedRules = route.rules.filter((rule) => ![...rulesByRecord.values()].includes(rule));
   return {
     recordedRules: records.map((record) => ({ record, rule: rulesByRecord.get(record) ?? null })),
-    addedRules: unmatchedRules.filter((rule) => hasBackendRole('stable')(rule) && !hasBackendRole('canary')(rule)),
-    copiedRules: unmatchedRules.filter(hasBackendRole('canary')),
+    addedRules: unmatchedRules.filter((rule) => hasStableBackend(rule) && !hasCanaryBackend(rule)),
+    copiedRules: unmatchedRules.filter(hasCanaryBackend),
   };
 };
+
+type CanaryShare = BasisPoints | 'absent';
 
 /** Computes the canary's share of traffic from a rule's weights. Returns 'absent' if the rule has no canary backend. */
 const computeCanaryShareOfPairs = (
   rule: RouteRule,
   record: RuleRecord | null,
   pairs: readonly { readonly stable: Backend; readonly canary: Backend | null }[],
-): Result<BasisPoints | 'absent', string> => {
+): Result<CanaryShare, string> => {
   if (pairs.every(({ canary }) => canary === null)) return ok('absent');
   const shares = new Set<BasisPoints>();
-  const originals =
-    record === null
-      ? []
-      : matchOriginalStableWeights(
-          record,
-          pairs.map(({ stable }) => stable),
-        );
+  const stables = pairs.map(({ stable }) => stable);
+  const originals = record === null ? [] : matchOriginalStableWeights(record, stables);
   for (const [index, { stable, canary }] of pairs.entries()) {
     if (canary === null) return problem(`${rule.text} lost a canary backend`);
     const total = roundWeight(stable.weight + canary.weight);
@@ -216,8 +215,6 @@ const computeCanaryShareOfPairs = (
   if (share === undefined) return problem(`${rule.text}: the stable and canary weights are all 0`);
   return otherShare === undefined ? ok(share) : problem(`${rule.text}: its canary backends have inconsistent weights`);
 };
-
-type CanaryShare = BasisPoints | 'absent';
 
 /**
  * Describes an outside edit to another backend's scaled weight, which distorts the rule's proportions. Returns null if
@@ -254,7 +251,7 @@ const listRulesWithRecords = (
 ): readonly { readonly record: RuleRecord | null; readonly rule: RouteRule | null }[] => {
   if (original === undefined)
     return route.rules
-      .filter((rule) => listBackendsByRole(rule, 'stable').length + listBackendsByRole(rule, 'canary').length > 0)
+      .filter((rule) => hasStableBackend(rule) || hasCanaryBackend(rule))
       .map((rule) => ({ record: null, rule }));
   const { recordedRules, copiedRules } = matchRecordsToRules(route, parseSavedRuleRecords(original, route));
   return [...recordedRules, ...copiedRules.map((rule) => ({ record: null, rule }))];
@@ -272,19 +269,21 @@ export const readCurrentCanaryShare = (
   serviceNames: ServiceNames,
   original: Json | undefined,
 ): Result<BasisPoints, string> => {
-  const shares = new Map<CanaryShare, string>();
+  const firstRuleByShare = new Map<CanaryShare, string>();
   for (const { route } of routes) {
     const where = formatObjectRef(route.ref);
     for (const { record, rule } of listRulesWithRecords(route, original)) {
       if (rule === null) return problem(`${where}: the rule originally at ${record?.text} was removed`);
       const share = readRuleCanaryShare(rule, record, serviceNames);
       if (!share.ok) return problem(`${where}: ${share.problem}`);
-      if (!shares.has(share.value)) shares.set(share.value, `${where} ${rule.text}`);
+      if (!firstRuleByShare.has(share.value)) firstRuleByShare.set(share.value, `${where} ${rule.text}`);
     }
   }
-  const [first, second] = [...shares];
+  const [first, second] = [...firstRuleByShare].map(([share, rule]) => ({ share, rule }));
   if (first === undefined) return problem(`no rule routes to Service ${serviceNames.service}`);
-  return second === undefined
-    ? ok(first[0] === 'absent' ? 0 : first[0])
-    : problem(`${first[1]} has ${formatCanaryShare(first[0])}, ${second[1]} has ${formatCanaryShare(second[0])}`);
+  if (second !== undefined)
+    return problem(
+      `${first.rule} has ${formatCanaryShare(first.share)}, ${second.rule} has ${formatCanaryShare(second.share)}`,
+    );
+  return ok(first.share === 'absent' ? 0 : first.share);
 };

@@ -17,7 +17,7 @@ import {
   setWeightIfChanged,
 } from './patch.ts';
 import { classifyOtherBackendWeight, matchOriginalStableWeights } from './record.ts';
-import { listBackendsByRole, pairStableAndCanaryBackends } from './rules.ts';
+import { hasCanaryBackend, listBackendsByRole, pairStableAndCanaryBackends } from './rules.ts';
 
 const restoreBackendWeight = (
   backend: Backend,
@@ -49,16 +49,16 @@ export const planRuleRestore = (
       hasCanary: false,
     };
   const testedBackends = [...stables, ...canaries, ...listOtherBackendsToScale(rule, record)];
-  const hasFormChanged =
-    record !== null && record.form !== null && toCanonicalJson(rule.form) !== toCanonicalJson(record.form);
-  const formOperations = hasFormChanged ? (adapter.restoreForm?.(rule, record, route.object) ?? null) : null;
-  if (formOperations !== null) return { testedBackends, operations: formOperations, hasCanary: false };
+  if (record !== null && record.form !== null && toCanonicalJson(rule.form) !== toCanonicalJson(record.form)) {
+    const formOperations = adapter.restoreForm?.(rule, record, route.object) ?? null;
+    if (formOperations !== null) return { testedBackends, operations: formOperations, hasCanary: false };
+  }
   // If the weights have a fixed total, stable's original weight may not fit it any more.
   const isRelative = getWeightLimits(adapter, route.object).sum === undefined;
-  const weightOperations =
-    record !== null && isRelative && !areAllOriginalWeightsZero(rule, record)
-      ? restoreOriginalRuleWeights(rule, record, adapter)
-      : buildStableRollbackOperations(route, rule, { adapter, serviceNames });
+  const canRestoreWeights = record !== null && isRelative && !areAllOriginalWeightsZero(rule, record);
+  const weightOperations = canRestoreWeights
+    ? restoreOriginalRuleWeights(rule, record, adapter)
+    : buildStableRollbackOperations(route, rule, { adapter, serviceNames });
   return {
     testedBackends,
     operations: [...weightOperations, ...buildRemoveCanaryBackendOperations(route, rule, adapter)],
@@ -117,27 +117,28 @@ const restoreOriginalRuleWeights = (
   record: RuleRecord,
   adapter: RouteAdapter,
 ): readonly PatchOperation[] => {
-  const shouldOmitAgain = listBackendsByRole(rule, 'canary').length > 0;
+  const stables = listBackendsByRole(rule, 'stable');
+  if (wouldOmittedWeightsLoseTraffic(rule, record, adapter))
+    return stables.flatMap((_, index) => mergeCanaryWeightIntoStable(rule, index));
+
+  const shouldOmitAgain = hasCanaryBackend(rule);
   const scaledBackends = listOtherBackendsToScale(rule, record);
   const isForeignWeightEdited = scaledBackends.some(
     (backend) => classifyOtherBackendWeight(record, backend) === 'changed',
   );
   const scaleFactor = isForeignWeightEdited ? (record.factor ?? 1) : 1;
-  if (wouldOmittedWeightsLoseTraffic(rule, record, adapter))
-    return listBackendsByRole(rule, 'stable').flatMap((_, index) => mergeCanaryWeightIntoStable(rule, index));
-  const stables = listBackendsByRole(rule, 'stable');
   const originals = matchOriginalStableWeights(record, stables);
-  const stableOperations = stables.flatMap((backend, index) => {
+  const operations = stables.flatMap((backend, index) => {
     const original = originals[index] ?? record.stable.at(-1) ?? { written: null, counts: 1 };
     const counts = original.counts * scaleFactor;
     return restoreBackendWeight(backend, scaleFactor === 1 ? original : { written: counts, counts }, shouldOmitAgain);
   });
-  if (isForeignWeightEdited) return stableOperations;
-  return [
-    ...stableOperations,
-    ...scaledBackends.flatMap((backend) => {
-      const originalWeight = record.foreign.find(({ key }) => key === backend.key);
-      return originalWeight === undefined ? [] : restoreBackendWeight(backend, originalWeight, shouldOmitAgain);
-    }),
-  ];
+  if (isForeignWeightEdited) return operations;
+
+  for (const backend of scaledBackends) {
+    const originalWeight = record.foreign.find(({ key }) => key === backend.key);
+    if (originalWeight !== undefined)
+      operations.push(...restoreBackendWeight(backend, originalWeight, shouldOmitAgain));
+  }
+  return operations;
 };

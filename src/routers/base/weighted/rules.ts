@@ -54,6 +54,8 @@ export const listBackendsByRole = (rule: RouteRule, role: BackendRole): readonly
 
 export const hasStableBackend = (rule: RouteRule): boolean => listBackendsByRole(rule, 'stable').length > 0;
 
+export const hasCanaryBackend = (rule: RouteRule): boolean => listBackendsByRole(rule, 'canary').length > 0;
+
 /** A rule's stable backends, each paired with its canary copy. */
 export interface BackendPairing {
   readonly pairs: readonly { readonly stable: Backend; readonly canary: Backend | null }[];
