@@ -1,6 +1,14 @@
 import { formatReasonAndMessage } from '../../kube/objects/conditions.ts';
 import type { Verification } from '../../model/traffic.ts';
 
+/** A condition in a route's status (metav1.Condition). */
+export interface RouteCondition {
+  readonly status?: string;
+  readonly reason?: string;
+  readonly message?: string;
+  readonly observedGeneration?: number;
+}
+
 const MAX_QUOTED_LENGTH = 200;
 
 /** Truncates text from the cluster. A controller's messages can quote user input of any length. */

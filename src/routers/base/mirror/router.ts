@@ -16,13 +16,14 @@ import { listExistingRoutes } from '../kinds.ts';
 import { buildFencingTokenTest, buildUnchangedSpecTests, mergeOperationsIntoPatch } from '../patches.ts';
 
 /** A route rule that targets stable, with the share of its requests that is mirrored to the canary. */
-interface MirroredRule {
+export interface MirroredRule {
   /** The share of requests that is mirrored to the canary. Null if the rule has no mirror entry for the canary. */
   readonly share: BasisPoints | null;
   /** JSON Patch tests that the canary's mirror entry has not moved. */
   readonly identity: readonly PatchOperation[];
   /** Builds the operations that add the canary's mirror entry or change its share. */
   readonly put: (share: BasisPoints) => readonly PatchOperation[];
+  /** The operations that remove the canary's mirror entry, if the rule has one. */
   readonly remove: readonly PatchOperation[];
 }
 

@@ -108,7 +108,8 @@ export const findFirstStringField = (fields: UnknownRecord, ...members: readonly
 
 const MATCH_ALL_PATHS = { type: 'PathPrefix', value: '/' };
 
-export const listRuleMatches = (rules: readonly UnknownRecord[]): readonly UnknownRecord[] =>
+/** Lists the matches of all rules. A rule without matches has one empty match, which selects every request. */
+export const listRuleMatches = (rules: readonly { readonly matches?: unknown }[]): readonly UnknownRecord[] =>
   rules.flatMap(({ matches }) => (asArray(matches).length === 0 ? [{}] : asArray(matches).map(asRecord)));
 
 const countMatchConditions = (match: UnknownRecord, list: 'headers' | 'queryParams'): number =>

@@ -38,6 +38,8 @@ export interface Backend {
 
 /** A part of a route object that splits requests between a list of backends. */
 export interface RouteRule {
+  /** The field of `spec` that holds the rule, such as `tcp`. Set only for kinds that have rules in several fields. */
+  readonly section?: string;
   readonly index: number;
   /** The rule's location for messages, such as `spec.rules[0]`. */
   readonly text: string;

@@ -130,7 +130,7 @@ export const parseRouteRules = <Item>(
 };
 
 /** Makes a deep copy with some fields replaced. Objects from the API server hold only JSON, so nothing is lost. */
-export const cloneJsonWithChanges = (fields: UnknownRecord, changes: Readonly<Record<string, Json>> = {}): Json =>
+export const cloneJsonWithChanges = (fields: object, changes: Readonly<Record<string, Json>> = {}): Json =>
   JSON.parse(JSON.stringify({ ...fields, ...changes }));
 
 /** Builds a JSON Patch operation that inserts a value directly after a list entry. */
