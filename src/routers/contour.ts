@@ -6,13 +6,14 @@ import { findCohortService } from '../model/cohort.ts';
 import { buildCohortCookiePattern } from '../model/cohort-text.ts';
 import type { Cohort, Verification } from '../model/traffic.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
-import { asArray, asCount, asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
+import { asCount, asRecord, asString, isRecord, toCanonicalJson } from '../util/shape.ts';
 import { type Json, ok, problem } from '../util/units.ts';
 import { buildPodAffinityFinding, buildSplitsConnectionsFinding, createRouteFinding } from './base/findings.ts';
 import { createRouteKind } from './base/kinds.ts';
-import { findFirstStringField, formatPublicAddress, type PreviewRulesAdapter } from './base/preview/adapter.ts';
+import { formatPublicAddress, type PreviewRule, type PreviewRulesAdapter } from './base/preview/adapter.ts';
 import { withPreviewRules } from './base/preview/inline-rules.ts';
-import { truncateQuotedText } from './base/status.ts';
+import { type RouteCondition, truncateQuotedText } from './base/status.ts';
+import { asObjectList } from './base/typed-fields.ts';
 import type { Backend, RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from './base/weighted/adapter.ts';
 import {
   type BackendDescription,
@@ -25,26 +26,78 @@ import {
 import { createWeightedRouter } from './base/weighted/router.ts';
 import { hasStableBackend } from './base/weighted/rules.ts';
 
+// The HTTPProxy API reference: https://projectcontour.io/docs/1.33/config/api/
+
+interface HttpProxyService {
+  readonly name?: string;
+  readonly port?: number;
+  readonly protocol?: string;
+  readonly weight?: number;
+  readonly mirror?: boolean;
+}
+
+interface HeaderMatchCondition {
+  readonly name?: string;
+  readonly exact?: string;
+  readonly contains?: string;
+  readonly regex?: string;
+}
+
+interface MatchCondition {
+  readonly prefix?: string;
+  readonly exact?: string;
+  readonly regex?: string;
+  readonly header?: HeaderMatchCondition;
+  readonly queryParameter?: object;
+}
+
+interface HttpProxyRoute {
+  readonly conditions?: readonly MatchCondition[];
+  readonly services?: readonly HttpProxyService[];
+  readonly loadBalancerPolicy?: { readonly strategy?: string };
+}
+
+interface HttpProxyInclude {
+  readonly name?: string;
+}
+
+interface TcpProxy extends Pick<HttpProxyRoute, 'services' | 'loadBalancerPolicy'> {
+  readonly include?: HttpProxyInclude;
+  /** The deprecated name of `include`. */
+  readonly includes?: HttpProxyInclude;
+}
+
+interface HttpProxySpec {
+  readonly virtualhost?: { readonly fqdn?: string };
+  readonly routes?: readonly HttpProxyRoute[];
+  readonly tcpproxy?: TcpProxy;
+  readonly includes?: readonly HttpProxyInclude[];
+}
+
+interface DetailedCondition extends RouteCondition {
+  readonly errors?: readonly { readonly reason?: string; readonly message?: string }[];
+}
+
+const getHttpProxySpec = (object: KubeObject): HttpProxySpec => asRecord(object['spec']);
+
 /**
  * Replaces `%CONTOUR_SERVICE_NAME%` in a backend's headers with its Service's name, so that a copy for another Service
  * sends the same headers as stable, above all Host (internal/dag/httpproxy_processor.go at v1.33.8).
  */
-const expandServiceNamePlaceholder = (entry: UnknownRecord): UnknownRecord =>
-  asRecord(JSON.parse(JSON.stringify(entry).replaceAll('%CONTOUR_SERVICE_NAME%', String(entry['name']))));
+const expandServiceNamePlaceholder = (entry: HttpProxyService): HttpProxyService =>
+  JSON.parse(JSON.stringify(entry).replaceAll('%CONTOUR_SERVICE_NAME%', String(entry.name)));
 
-const listHttpProxyRoutes = (object: KubeObject): readonly UnknownRecord[] =>
-  asArray(asRecord(object['spec'])['routes']).map(asRecord);
-const listRouteServices = (route: UnknownRecord): readonly UnknownRecord[] => asArray(route['services']).map(asRecord);
-const listRouteConditions = (route: UnknownRecord): readonly UnknownRecord[] =>
-  asArray(route['conditions']).map(asRecord);
-const listHeaderConditions = (route: UnknownRecord): readonly UnknownRecord[] =>
-  listRouteConditions(route).flatMap(({ header }) => (header === undefined ? [] : [asRecord(header)]));
+const listHttpProxyRoutes = (object: KubeObject): readonly HttpProxyRoute[] =>
+  asObjectList(getHttpProxySpec(object).routes);
+const listRouteServices = (route: HttpProxyRoute): readonly HttpProxyService[] => asObjectList(route.services);
+const listHeaderConditions = ({ conditions = [] }: HttpProxyRoute): readonly HeaderMatchCondition[] =>
+  conditions.flatMap(({ header }) => header ?? []);
 
 /**
  * A cookie is matched with `contains` as well as `regex`, because Contour only supports `regex` since 1.26
  * (changelogs/CHANGELOG-v1.26.0.md). An older version would ignore it, and send all users to the preview.
  */
-const buildCohortConditions = (cohort: Cohort): readonly UnknownRecord[] => {
+const buildCohortConditions = (cohort: Cohort): readonly MatchCondition[] => {
   const { kind, name, value } = cohort;
   return kind === 'header'
     ? [{ header: { name, exact: value } }]
@@ -58,73 +111,99 @@ const buildCohortConditions = (cohort: Cohort): readonly UnknownRecord[] => {
  * HTTPProxy routes have no name. A preview route is recognised by its cohort condition and by its backend for the
  * preview Service, which stays in the route even at weight 0.
  */
-const isPreviewRoute = (route: unknown, targetService: string | null, cohort: Cohort | undefined): boolean => {
-  const hasCondition = (expectedCondition: UnknownRecord): boolean =>
-    listRouteConditions(asRecord(route)).some(
-      (condition) => toCanonicalJson(condition) === toCanonicalJson(expectedCondition),
-    );
-  return (
-    cohort !== undefined &&
-    listRouteServices(asRecord(route)).some(({ name }) => name === targetService) &&
-    buildCohortConditions(cohort).some(hasCondition)
-  );
+const isPreviewRoute = (route: HttpProxyRoute, targetService: string | null, cohort: Cohort | undefined): boolean => {
+  if (cohort === undefined || !listRouteServices(route).some(({ name }) => name === targetService)) return false;
+  const conditions = (route.conditions ?? []).map(toCanonicalJson);
+  return buildCohortConditions(cohort).some((condition) => conditions.includes(toCanonicalJson(condition)));
 };
 
 /** Finds stable's backend in a route if it gets traffic. If no backend has a weight, Contour splits traffic evenly. */
-const findActiveStableBackend = (route: UnknownRecord, service: string): UnknownRecord | null => {
+const findActiveStableBackend = (route: HttpProxyRoute, service: string): HttpProxyService | null => {
   const backends = listRouteServices(route).filter(({ mirror }) => mirror !== true);
-  const isEvenSplit = backends.every(({ weight }) => Number(weight ?? 0) === 0);
-  return backends.find(({ name, weight }) => name === service && (isEvenSplit || Number(weight ?? 0) > 0)) ?? null;
+  const isEvenSplit = backends.every(({ weight = 0 }) => weight === 0);
+  return backends.find(({ name, weight = 0 }) => name === service && (isEvenSplit || weight > 0)) ?? null;
 };
 
-const buildPreviewRoute = (route: UnknownRecord, entry: UnknownRecord, targetService: string, cohort: Cohort): Json =>
+const buildPreviewRoute = (
+  route: HttpProxyRoute,
+  entry: HttpProxyService,
+  targetService: string,
+  cohort: Cohort,
+): Json =>
   cloneJsonWithChanges({
     ...route,
-    conditions: [...listRouteConditions(route), ...buildCohortConditions(cohort)],
+    conditions: [...(route.conditions ?? []), ...buildCohortConditions(cohort)],
     services: [
-      { ...asRecord(expandServiceNamePlaceholder(entry)), name: targetService, weight: 1 },
+      { ...expandServiceNamePlaceholder(entry), name: targetService, weight: 1 },
       { ...entry, weight: 0 },
       ...listRouteServices(route).filter(({ mirror }) => mirror === true),
     ],
   });
 
+interface RoutePrecedence {
+  /** A key that is equal for routes with the same path, if both or neither match on the method. */
+  readonly pathKey: string;
+  readonly headerCount: number;
+  readonly parameterCount: number;
+}
+
 /**
  * Among routes with the same path and method, Contour prefers the most header conditions, and then the most query
  * parameters.
  */
-const computeRoutePrecedence = (
-  route: UnknownRecord,
-): readonly [place: string, headers: number, parameters: number] => {
-  const isMethodHeader = ({ name }: UnknownRecord): boolean => name === ':method';
-  const paths = listRouteConditions(route).flatMap(({ prefix, exact, regex }) =>
-    [prefix, exact, regex].some((value) => asString(value))
-      ? [[prefix, exact, regex].map((value) => asString(value) ?? '')]
-      : [],
-  );
-  const path = paths.length === 0 ? [['/', '', '']] : paths;
+const computeRoutePrecedence = (route: HttpProxyRoute): RoutePrecedence => {
+  const { conditions = [] } = route;
+  const isMethodHeader = ({ name }: HeaderMatchCondition): boolean => name === ':method';
+  const paths = conditions
+    .map(({ prefix = '', exact = '', regex = '' }) => [prefix, exact, regex])
+    .filter((values) => values.some((value) => value !== ''));
   const headers = listHeaderConditions(route);
-  return [
-    toCanonicalJson([path, headers.some(isMethodHeader)]),
-    headers.filter((header) => !isMethodHeader(header)).length,
-    listRouteConditions(route).filter(({ queryParameter }) => queryParameter !== undefined).length,
-  ];
+  return {
+    pathKey: toCanonicalJson([paths.length === 0 ? [['/', '', '']] : paths, headers.some(isMethodHeader)]),
+    headerCount: headers.filter((header) => !isMethodHeader(header)).length,
+    parameterCount: conditions.filter(({ queryParameter }) => queryParameter !== undefined).length,
+  };
 };
 
 /** Returns true if a route to another backend takes precedence over this route, but not over its preview copy. */
 const wouldPreviewOverrideRoute = (
-  otherRoute: UnknownRecord,
-  route: UnknownRecord,
+  otherRoute: HttpProxyRoute,
+  route: HttpProxyRoute,
   addedHeaderCount: number,
 ): boolean => {
-  const [[otherPathKey, otherHeaders, otherParameters], [pathKey, headers, parameters]] = [
-    computeRoutePrecedence(otherRoute),
-    computeRoutePrecedence(route),
-  ];
-  const outranksRoute = otherHeaders > headers || (otherHeaders === headers && otherParameters > parameters);
-  const outranksPreview =
-    otherHeaders > headers + addedHeaderCount ||
-    (otherHeaders === headers + addedHeaderCount && otherParameters > parameters);
-  return otherPathKey === pathKey && outranksRoute && !outranksPreview;
+  const other = computeRoutePrecedence(otherRoute);
+  const { pathKey, headerCount, parameterCount } = computeRoutePrecedence(route);
+  const outranksRouteWithHeaders = (count: number): boolean =>
+    other.headerCount > count || (other.headerCount === count && other.parameterCount > parameterCount);
+  return (
+    other.pathKey === pathKey &&
+    outranksRouteWithHeaders(headerCount) &&
+    !outranksRouteWithHeaders(headerCount + addedHeaderCount)
+  );
+};
+
+/** Reads a preview route, which has backends for both the preview Service and stable. Their weights pick one. */
+const readPreviewRoute = (
+  route: HttpProxyRoute,
+  index: number,
+  service: string,
+  previewService: string,
+): PreviewRule => {
+  const pointer = `/spec/routes/${index}`;
+  const services = listRouteServices(route);
+  const entries: { readonly name: string; readonly at: string; readonly weight: number }[] = [];
+  for (const name of [previewService, service]) {
+    const position = services.findIndex((backend) => backend.name === name && backend.mirror !== true);
+    if (position >= 0)
+      entries.push({ name, at: `${pointer}/services/${position}`, weight: services[position]?.weight ?? 0 });
+  }
+  return {
+    service: entries.find(({ weight }) => weight > 0)?.name ?? '',
+    identity: entries.map(({ at, name }) => buildTestOperation(`${at}/name`, name)),
+    point: (targetService) =>
+      entries.map(({ at, name }) => buildAddOperation(`${at}/weight`, name === targetService ? 1 : 0)),
+    remove: [buildRemoveOperation(pointer)],
+  };
 };
 
 /**
@@ -144,8 +223,8 @@ const previewRules: PreviewRulesAdapter = {
     });
     const cohortConditions = buildCohortConditions(cohort);
     const header = cohort.kind === 'header' ? cohort.name : 'Cookie';
-    const matchesOnCohortHeader = ({ route }: { readonly route: UnknownRecord }): boolean =>
-      listHeaderConditions(route).some(({ name }) => asString(name)?.toLowerCase() === header.toLowerCase());
+    const matchesOnCohortHeader = ({ route }: { readonly route: HttpProxyRoute }): boolean =>
+      listHeaderConditions(route).some(({ name }) => name?.toLowerCase() === header.toLowerCase());
     if (stableRoutes.length === 0) return problem(`no rule routes to Service ${service}`);
     if (stableRoutes.some(matchesOnCohortHeader)) return problem(`its rules already match on the header ${header}`);
     const conflictIndex = routes.findIndex(
@@ -165,52 +244,31 @@ const previewRules: PreviewRulesAdapter = {
   },
   address: (object, service) => {
     const route = listHttpProxyRoutes(object).find((candidate) => findActiveStableBackend(candidate, service) !== null);
-    const paths = listRouteConditions(route ?? {}).flatMap(
-      (condition) => findFirstStringField(condition, 'prefix', 'exact') ?? [],
-    );
-    return formatPublicAddress(asRecord(asRecord(object['spec'])['virtualhost'])['fqdn'], paths[0]);
+    const path = route?.conditions?.map(({ prefix, exact }) => prefix || exact).find(Boolean);
+    return formatPublicAddress(getHttpProxySpec(object).virtualhost?.fqdn, path);
   },
-  rules: (object, service, preview, cohort) =>
-    listHttpProxyRoutes(object).flatMap((route, index) => {
-      if (!isPreviewRoute(route, preview, cohort)) return [];
-      const pointer = `/spec/routes/${index}`;
-      const entries = [preview, service].flatMap((name) => {
-        const position = listRouteServices(route).findIndex(
-          (backend) => backend['name'] === name && backend['mirror'] !== true,
-        );
-        return position < 0
-          ? []
-          : [{ name, at: `${pointer}/services/${position}`, weight: listRouteServices(route)[position]?.['weight'] }];
-      });
-      return [
-        {
-          service: entries.find(({ weight }) => Number(weight ?? 0) > 0)?.name ?? '',
-          identity: entries.map((entry) => buildTestOperation(`${entry.at}/name`, entry.name)),
-          point: (targetService) =>
-            entries.map((entry) => buildAddOperation(`${entry.at}/weight`, entry.name === targetService ? 1 : 0)),
-          remove: [buildRemoveOperation(pointer)],
-        },
-      ];
-    }),
+  rules: (object, service, preview, cohort) => {
+    const rules: PreviewRule[] = [];
+    for (const [index, route] of listHttpProxyRoutes(object).entries()) {
+      if (isPreviewRoute(route, preview, cohort)) rules.push(readPreviewRoute(route, index, service, preview));
+    }
+    return rules;
+  },
   fields: () => ['spec.routes[]'],
 };
-
-// The HTTPProxy API reference: https://projectcontour.io/docs/1.33/config/api/
 
 const HTTP_PROXY = createRouteKind('projectcontour.io/v1', 'HTTPProxy', 'httpproxies');
 
 /** An HTTPProxy can route only to Services in its own namespace. */
 const createHttpProxyBackendParser =
   (namespace: string, serviceNames: ServiceNames) =>
-  (entry: UnknownRecord): BackendDescription | null => {
-    const name = asString(entry['name']);
-    const port = asCount(entry['port']);
-    if (name === null) return null;
+  ({ name, port, protocol }: HttpProxyService): BackendDescription | null => {
+    if (name === undefined) return null;
     return {
       role: classifyBackendService({ name, namespace }, serviceNames),
       name,
-      pair: toCanonicalJson([port, entry['protocol'] ?? null]),
-      key: toCanonicalJson([name, port]),
+      pair: toCanonicalJson([port ?? null, protocol ?? null]),
+      key: toCanonicalJson([name, port ?? null]),
       identity: ['/name', '/port'],
     };
   };
@@ -230,58 +288,47 @@ const parseHttpProxyBackends = (
     weight: 'weight',
     absent: () => 0,
   });
-  const backends = entries?.filter(({ fields }) => fields['mirror'] !== true) ?? null;
-  const isEvenSplit = backends?.every(({ weight }) => weight === 0) === true;
-  return isEvenSplit ? (backends?.map((backend) => ({ ...backend, weight: 1 })) ?? null) : backends;
+  if (entries === null) return null;
+  const backends = entries.filter(({ fields }: { readonly fields: HttpProxyService }) => fields.mirror !== true);
+  const isEvenSplit = backends.every(({ weight }) => weight === 0);
+  return isEvenSplit ? backends.map((backend) => ({ ...backend, weight: 1 })) : backends;
 };
 
-const TCP_PROXY_SERVICES_PATH = 'spec.tcpproxy.services';
 const INVALID_SERVICES_REASON = 'is not a list of services with integer weights';
 
 const parseHttpProxyRules: RouteAdapter['rules'] = (object, serviceNames) => {
-  const { routes = [], tcpproxy } = asRecord(object['spec']);
+  const { routes = [], tcpproxy } = getHttpProxySpec(object);
   if (!Array.isArray(routes)) return problem('spec.routes is not a list');
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
   const routeRules: RouteRule[] = [];
-  for (const [index, route] of routes.entries()) {
+  for (const [index, route] of listHttpProxyRoutes(object).entries()) {
     if (isPreviewRoute(route, findCohortService(serviceNames), serviceNames.preview?.cohort)) continue;
     const text = `spec.routes[${index}].services`;
-    const services = isRecord(route) ? (route['services'] ?? []) : null;
+    const services = isRecord(routes[index]) ? (route.services ?? []) : null;
     const backends = parseHttpProxyBackends(services, `/spec/routes/${index}/services`, namespace, serviceNames);
     if (backends === null) return problem(`${text} ${INVALID_SERVICES_REASON}`);
-    routeRules.push({
-      index,
-      text,
-      signature: toCanonicalJson(asRecord(route)['conditions'] ?? []),
-      backends,
-      form: null,
-    });
+    const signature = toCanonicalJson(route.conditions ?? []);
+    routeRules.push({ section: 'routes', index, text, signature, backends, form: null });
   }
-  if (!isRecord(tcpproxy)) return ok(routeRules);
-  const text = TCP_PROXY_SERVICES_PATH;
-  const backends = parseHttpProxyBackends(
-    tcpproxy['services'] ?? [],
-    '/spec/tcpproxy/services',
-    namespace,
-    serviceNames,
-  );
+  if (!tcpproxy) return ok(routeRules);
+  const text = 'spec.tcpproxy.services';
+  const backends = parseHttpProxyBackends(tcpproxy.services ?? [], '/spec/tcpproxy/services', namespace, serviceNames);
   if (backends === null) return problem(`${text} ${INVALID_SERVICES_REASON}`);
-  return ok([...routeRules, { index: routes.length, text, signature: 'tcpproxy', backends, form: null }]);
+  routeRules.push({ section: 'tcpproxy', index: routes.length, text, signature: 'tcpproxy', backends, form: null });
+  return ok(routeRules);
 };
 
-const findValidCondition = ({ object }: Pick<WeightedRoute, 'object'>): UnknownRecord | null =>
+const isTcpProxyRule = ({ section }: RouteRule): boolean => section === 'tcpproxy';
+
+const findValidCondition = ({ object }: Pick<WeightedRoute, 'object'>): DetailedCondition | null =>
   findStatusCondition(object['status'], 'Valid');
 
 /** Contour puts error details in the condition's `errors` list, in addition to its message. */
-const formatConditionErrors = (validCondition: UnknownRecord): string => {
-  const errors = asArray(validCondition['errors']).map((error) => asString(asRecord(error)['message']));
-  return truncateQuotedText([asString(validCondition['message']), ...errors].filter((part) => part).join(': '));
-};
+const formatConditionErrors = ({ message, errors = [] }: DetailedCondition): string =>
+  truncateQuotedText([message, ...errors.map((error) => error.message)].filter(Boolean).join(': '));
 
-const hasOnlyMissingServiceErrors = (validCondition: UnknownRecord): boolean => {
-  const errors = asArray(validCondition['errors']).map(asRecord);
-  return errors.length > 0 && errors.every(({ reason }) => reason === 'ServiceUnresolvedReference');
-};
+const hasOnlyMissingServiceErrors = ({ errors = [] }: DetailedCondition): boolean =>
+  errors.length > 0 && errors.every(({ reason }) => reason === 'ServiceUnresolvedReference');
 
 /**
  * Contour's `Valid` condition includes the generation that it refers to, so it can confirm a weight (internal/status).
@@ -291,10 +338,10 @@ const verifyHttpProxyStatus: NonNullable<RouteAdapter['status']> = (route): Veri
   const name = formatObjectRef(route.ref);
   if (
     validCondition === null ||
-    (asCount(validCondition['observedGeneration']) ?? 0) < (route.object.metadata.generation ?? 0)
+    (asCount(validCondition.observedGeneration) ?? 0) < (route.object.metadata.generation ?? 0)
   )
     return { kind: 'pending', waitingFor: `Contour to accept ${name}` };
-  if (validCondition['status'] === 'True') return null;
+  if (validCondition.status === 'True') return null;
   // Contour serves the rest of the route without the missing Service.
   if (hasOnlyMissingServiceErrors(validCondition))
     return {
@@ -319,8 +366,7 @@ const checkHttpProxyAccepted = (route: WeightedRoute, isRolloutStarted: boolean)
         ' has no status from Contour. Check that Contour is running and that the ingress class matches',
       ),
     ];
-  if (validCondition['status'] === 'True' || (isRolloutStarted && hasOnlyMissingServiceErrors(validCondition)))
-    return [];
+  if (validCondition.status === 'True' || (isRolloutStarted && hasOnlyMissingServiceErrors(validCondition))) return [];
   return [createRouteFinding('route-not-accepted', route, ` is not valid: ${formatConditionErrors(validCondition)}`)];
 };
 
@@ -331,17 +377,17 @@ const STICKY_STRATEGIES = ['Cookie', 'RequestHash'];
  * https://projectcontour.io/docs/1.33/config/request-routing/#load-balancing-strategy
  */
 const checkSessionAffinity = (route: WeightedRoute, rule: RouteRule): readonly Finding[] => {
-  const { routes, tcpproxy } = asRecord(route.object['spec']);
-  const ruleFields = rule.signature === 'tcpproxy' ? tcpproxy : asArray(routes)[rule.index];
-  const strategy = asString(asRecord(asRecord(ruleFields)['loadBalancerPolicy'])['strategy']);
-  if (strategy === null || !STICKY_STRATEGIES.includes(strategy)) return [];
+  const { routes, tcpproxy } = getHttpProxySpec(route.object);
+  const strategy = (isTcpProxyRule(rule) ? tcpproxy : routes?.[rule.index])?.loadBalancerPolicy?.strategy;
+  if (strategy === undefined || !STICKY_STRATEGIES.includes(strategy)) return [];
   return [buildPodAffinityFinding(route, `${rule.text}: loadBalancerPolicy ${strategy}`)];
 };
 
-const listIncludedProxyNames = (object: WeightedRoute['object']): readonly string[] => {
-  const { includes, tcpproxy } = asRecord(object['spec']);
-  const includeEntries = [...asArray(includes), asRecord(tcpproxy)['include'], asRecord(tcpproxy)['includes']];
-  return includeEntries.flatMap((include) => asString(asRecord(include)['name']) ?? []).slice(0, 5);
+const listIncludedProxyNames = (object: KubeObject): readonly string[] => {
+  const { includes = [], tcpproxy } = getHttpProxySpec(object);
+  return [...includes, tcpproxy?.include, tcpproxy?.includes]
+    .flatMap((include) => asString(include?.name) ?? [])
+    .slice(0, 5);
 };
 
 const checkRouteDelegation = (route: WeightedRoute): readonly Finding[] => {
@@ -357,16 +403,15 @@ const checkRouteDelegation = (route: WeightedRoute): readonly Finding[] => {
   ];
 };
 
-const checkHttpProxy: NonNullable<RouteAdapter['check']> = (route, _sides, isRolloutStarted) => {
+const checkHttpProxy: NonNullable<RouteAdapter['check']> = (route, _serviceNames, isRolloutStarted) => {
+  const findings = [...checkHttpProxyAccepted(route, isRolloutStarted)];
+  if (isRolloutStarted) return findings;
+
   const stableRules = route.rules.filter(hasStableBackend);
-  return [
-    ...checkHttpProxyAccepted(route, isRolloutStarted),
-    ...(isRolloutStarted ? [] : stableRules.flatMap((rule) => checkSessionAffinity(route, rule))),
-    ...(!isRolloutStarted && stableRules.some(({ text }) => text === TCP_PROXY_SERVICES_PATH)
-      ? [buildSplitsConnectionsFinding(route)]
-      : []),
-    ...(isRolloutStarted || stableRules.length > 0 ? [] : checkRouteDelegation(route)),
-  ];
+  for (const rule of stableRules) findings.push(...checkSessionAffinity(route, rule));
+  if (stableRules.some(isTcpProxyRule)) findings.push(buildSplitsConnectionsFinding(route));
+  if (stableRules.length === 0) findings.push(...checkRouteDelegation(route));
+  return findings;
 };
 
 const insertCanaryBackend: RouteAdapter['insert'] = (_rule, stable, { canary }, { canaryService }) => [

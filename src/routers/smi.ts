@@ -1,5 +1,7 @@
+import type { Finding } from '../findings/finding.ts';
+import type { KubeObject } from '../kube/objects/objects.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../ports/traffic-router.ts';
-import { asRecord, asString, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
+import { asRecord, toCanonicalJson } from '../util/shape.ts';
 import { ok, problem } from '../util/units.ts';
 import { createRouteFinding } from './base/findings.ts';
 import type { RouteAdapter, RouteRule, ServiceNames } from './base/weighted/adapter.ts';
@@ -11,6 +13,19 @@ import {
   parseBackendList,
 } from './base/weighted/entries.ts';
 import { createWeightedRouter } from './base/weighted/router.ts';
+
+interface TrafficSplitBackend {
+  readonly service?: string;
+}
+
+interface TrafficSplitSpec {
+  /** The root Service, which clients call. */
+  readonly service?: string;
+  readonly matches?: readonly unknown[];
+  readonly backends?: readonly TrafficSplitBackend[];
+}
+
+const getTrafficSplitSpec = (object: KubeObject): TrafficSplitSpec => asRecord(object['spec']);
 
 /** TrafficSplit v1alpha1 is not supported, because it writes weights as quantities such as `500m`. */
 const TRAFFIC_SPLIT: SupportedRouteKind = {
@@ -24,9 +39,8 @@ const TRAFFIC_SPLIT: SupportedRouteKind = {
 /** A TrafficSplit's backends are Services in its own namespace. */
 const createTrafficSplitBackendParser =
   (namespace: string, serviceNames: ServiceNames) =>
-  (entry: UnknownRecord): BackendDescription | null => {
-    const name = asString(entry['service']);
-    if (name === null) return null;
+  ({ service: name }: TrafficSplitBackend): BackendDescription | null => {
+    if (name === undefined) return null;
     return {
       role: classifyBackendService({ name, namespace }, serviceNames),
       name,
@@ -37,7 +51,7 @@ const createTrafficSplitBackendParser =
   };
 
 const parseTrafficSplitRules: RouteAdapter['rules'] = (object, serviceNames) => {
-  const { service, matches, backends: list } = asRecord(object['spec']);
+  const { service, matches, backends: list } = getTrafficSplitSpec(object);
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
   const backends = parseBackendList(
     list ?? [],
@@ -59,36 +73,35 @@ const parseTrafficSplitRules: RouteAdapter['rules'] = (object, serviceNames) => 
 };
 
 const checkTrafficSplit: NonNullable<RouteAdapter['check']> = (route, { service }, isRolloutStarted) => {
-  const { service: rootService, matches } = asRecord(route.object['spec']);
   if (isRolloutStarted) return [];
-  return [
+  const { service: rootService, matches = [] } = getTrafficSplitSpec(route.object);
+  const findings: Finding[] = [
     createRouteFinding(
       'router-end-of-life',
       route,
       ': SMI was archived in October 2023, and no maintained mesh supports TrafficSplit without an extension',
       'Move to the Gateway API: an HTTPRoute whose parent is the Service (Linkerd, Istio ambient).',
     ),
-    ...(rootService === service
-      ? [
-          createRouteFinding(
-            'smi-root-is-backend',
-            route,
-            `: Service ${service} is both the root service and a backend. Linkerd supports this, but other meshes may not`,
-            'If requests loop, set `spec.service` to a separate root Service.',
-          ),
-        ]
-      : []),
-    ...(Array.isArray(matches) && matches.length > 0
-      ? [
-          createRouteFinding(
-            'route-partial-split',
-            route,
-            ': only requests selected by its `matches` are split',
-            'All other requests go to the pods of `spec.service`.',
-          ),
-        ]
-      : []),
   ];
+  if (rootService === service)
+    findings.push(
+      createRouteFinding(
+        'smi-root-is-backend',
+        route,
+        `: Service ${service} is both the root service and a backend. Linkerd supports this, but other meshes may not`,
+        'If requests loop, set `spec.service` to a separate root Service.',
+      ),
+    );
+  if (matches.length > 0)
+    findings.push(
+      createRouteFinding(
+        'route-partial-split',
+        route,
+        ': only requests selected by its `matches` are split',
+        'All other requests go to the pods of `spec.service`.',
+      ),
+    );
+  return findings;
 };
 
 /**
