@@ -1,91 +1,61 @@
-import { buildAddOperation, buildRemoveOperation, buildTestOperation } from '../../kube/objects/json-patch.ts';
-import { getApiGroup } from '../../kube/objects/objects.ts';
-import type { ServiceHost } from '../../kube/objects/service-host.ts';
-import { buildLabelsForCopy } from '../../kube/objects/tracking.ts';
-import { buildCohortCookiePattern } from '../../model/cohort-text.ts';
-import type { Cohort } from '../../model/traffic.ts';
 import type { SupportedRouteKind, TrafficRouter, UnsplittableKind } from '../../ports/traffic-router.ts';
-import {
-  asArray,
-  asCount,
-  asRecord,
-  asString,
-  isRecord,
-  toCanonicalJson,
-  type UnknownRecord,
-} from '../../util/shape.ts';
-import { ok, problem } from '../../util/units.ts';
-import { type MirrorAdapter, withTrafficMirroring } from '../base/mirror/router.ts';
-import {
-  listRuleMatches,
-  OVERLAPPING_RULE_REASON,
-  type PreviewRouteAdapter,
-  wouldPreviewOverrideMatch,
-} from '../base/preview/adapter.ts';
+import { asString, isRecord, toCanonicalJson } from '../../util/shape.ts';
+import { problem } from '../../util/units.ts';
+import { withTrafficMirroring } from '../base/mirror/router.ts';
 import { withPreviewRoutes } from '../base/preview/sibling.ts';
 import { withStickySessions } from '../base/sticky/router.ts';
 import type { RouteAdapter, ServiceNames } from '../base/weighted/adapter.ts';
 import {
   type BackendDescription,
   classifyBackendService,
-  cloneJsonWithChanges,
   createBackendListWriters,
   parseBackendList,
   parseRouteRules,
 } from '../base/weighted/entries.ts';
 import { createWeightedRouter, doesRouteSendTrafficToStable } from '../base/weighted/router.ts';
-import { checkGatewayApiRoute, verifyGatewayRouteStatus } from './check.ts';
+import { checkGatewayApiRoute } from './check.ts';
+import { gatewayMirrorAdapter } from './mirror.ts';
+import { gatewayPreviewAdapter } from './preview.ts';
 import {
   computeGatewaySettleMs,
   computeGatewayWeightLimits,
   GATEWAY_API_LIMITS,
   GENERIC_GATEWAY_PROFILE,
-  getGatewayProfile,
-  listParentStatuses,
 } from './profiles.ts';
+import {
+  getGatewayRouteSpec,
+  type HttpBackendRef,
+  isServiceBackendRef,
+  listBackendRefs,
+  listGatewayRouteRules,
+} from './resources.ts';
+import { verifyGatewayRouteStatus } from './status.ts';
 import { createHttpRouteStickyAdapter } from './sticky.ts';
 
-const isServiceBackendRef = (entry: UnknownRecord): boolean =>
-  ['', 'core', null].includes(asString(entry['group'])) && ['Service', null].includes(asString(entry['kind']));
-
-const getBackendRefService = (entry: UnknownRecord, namespace: string): ServiceHost | null =>
-  isServiceBackendRef(entry)
-    ? { name: asString(entry['name']) ?? '', namespace: asString(entry['namespace']) ?? namespace }
-    : null;
-
 const createBackendRefParser =
-  (namespace: string, serviceNames: ServiceNames) =>
-  (entry: UnknownRecord): BackendDescription | null => {
-    const name = asString(entry['name']);
-    if (name === null) return null;
+  (routeNamespace: string, serviceNames: ServiceNames) =>
+  (ref: HttpBackendRef): BackendDescription | null => {
+    const { group, kind, namespace = routeNamespace, name, port = null } = ref;
+    if (name === undefined) return null;
+    const isService = isServiceBackendRef(ref);
     return {
-      role: classifyBackendService(getBackendRefService(entry, namespace), serviceNames),
+      role: classifyBackendService(isService ? { name, namespace } : null, serviceNames),
       name,
-      pair: String(asCount(entry['port'])),
-      key: toCanonicalJson([
-        isServiceBackendRef(entry) ? 'Service' : [entry['group'], entry['kind']],
-        asString(entry['namespace']) ?? namespace,
-        name,
-        entry['port'] ?? null,
-      ]),
+      pair: String(port),
+      key: toCanonicalJson([isService ? 'Service' : [group, kind], namespace, name, port]),
       identity: ['/name', '/port'],
     };
   };
 
 const parseGatewayRouteRules: RouteAdapter['rules'] = (object, serviceNames) => {
-  const list = asRecord(object['spec'])['rules'] ?? [];
+  const list = getGatewayRouteSpec(object).rules ?? [];
   if (!Array.isArray(list)) return problem('spec.rules is not a list');
-  const namespace = object.metadata.namespace ?? serviceNames.namespace;
-  return parseRouteRules(list, (fields, index) => {
+  const parseBackendRef = createBackendRefParser(object.metadata.namespace ?? serviceNames.namespace, serviceNames);
+  return parseRouteRules(listGatewayRouteRules(object), ({ name, matches, backendRefs }, index) => {
     const text = `spec.rules[${index}]`;
-    const refs = isRecord(fields) ? (fields['backendRefs'] ?? []) : null;
-    const backends = parseBackendList(
-      refs,
-      `/spec/rules/${index}/backendRefs`,
-      createBackendRefParser(namespace, serviceNames),
-    );
+    const refs = isRecord(list[index]) ? (backendRefs ?? []) : null;
+    const backends = parseBackendList(refs, `/spec/rules/${index}/backendRefs`, parseBackendRef);
     if (backends === null) return `${text}.backendRefs is not a list of backends with integer weights`;
-    const { name, matches } = asRecord(fields);
     return { index, text, signature: toCanonicalJson([name, matches]), backends, form: null };
   });
 };
@@ -104,160 +74,6 @@ const createBackendRefsAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   check: checkGatewayApiRoute,
   status: verifyGatewayRouteStatus,
 });
-
-const PREVIEW_KINDS = ['HTTPRoute', 'GRPCRoute'];
-const PREVIEW_API_GROUPS = ['gateway.networking.k8s.io', 'policy.linkerd.io'];
-
-const buildCohortHeaderMatch = (cohort: Cohort): UnknownRecord =>
-  cohort.kind === 'header'
-    ? { type: 'Exact', name: cohort.name, value: cohort.value }
-    : { type: 'RegularExpression', name: 'Cookie', value: buildCohortCookiePattern(cohort) };
-
-const listSpecRules = (object: unknown): readonly UnknownRecord[] =>
-  asArray(asRecord(asRecord(object)['spec'])['rules']).map(asRecord);
-
-const isActiveBackendForService =
-  (service: string) =>
-  (entry: UnknownRecord): boolean =>
-    isServiceBackendRef(entry) && entry['name'] === service && entry['weight'] !== 0;
-
-/**
- * Only the first match for a header name counts (HTTPRouteMatch.headers), so the preview's match would replace the
- * route's own match on that header.
- */
-const hasHeaderMatch = (rule: UnknownRecord, name: string): boolean =>
-  asArray(rule['matches'])
-    .flatMap((match) => asArray(asRecord(match)['headers']))
-    .some((header) => asString(asRecord(header)['name'])?.toLowerCase() === name.toLowerCase());
-
-/**
- * Builds the preview copy of a rule. Its extra header match outranks the user's rule, but not a rule with a longer
- * path. That order also applies across routes.
- */
-const buildPreviewRule = (rule: UnknownRecord, service: string, condition: UnknownRecord): UnknownRecord => {
-  const { sessionPersistence: _held, filters, ...rest } = rule;
-  // The rollout's own mirror filter, which is at 0% at this point, is dropped so that preview requests are never
-  // mirrored.
-  const keptFilters = asArray(filters).filter((filter) => asRecord(asRecord(filter)['requestMirror'])['percent'] !== 0);
-  const matches = asArray(rule['matches']);
-  return {
-    ...rest,
-    ...(keptFilters.length === 0 ? {} : { filters: keptFilters }),
-    matches: (matches.length === 0 ? [{}] : matches).map((match) => ({
-      ...asRecord(match),
-      headers: [condition, ...asArray(asRecord(match)['headers'])],
-    })),
-    backendRefs: asArray(rule['backendRefs'])
-      .map(asRecord)
-      .filter(isActiveBackendForService(service))
-      .map(({ weight: _weight, ...entry }) => entry),
-  };
-};
-
-/**
- * The preview is a separate route, which works because the Gateway API's match precedence also applies between routes:
- * https://gateway-api.sigs.k8s.io/reference/spec/#httprouterule
- */
-const previewRoute: PreviewRouteAdapter = {
-  handlesKind: (route) => PREVIEW_KINDS.includes(route.kind) && PREVIEW_API_GROUPS.includes(getApiGroup(route)),
-  copy: (object, service, cohort) => {
-    const condition = buildCohortHeaderMatch(cohort);
-    const allRules = listSpecRules(object);
-    const stableRules = allRules.filter((rule) =>
-      asArray(rule['backendRefs']).map(asRecord).some(isActiveBackendForService(service)),
-    );
-    if (stableRules.length === 0) return problem(`no rule routes to Service ${service}`);
-    const hasHeaderConflict = stableRules.some((rule) => hasHeaderMatch(rule, String(condition['name'])));
-    if (hasHeaderConflict) return problem(`its rules already match on the header ${condition['name']}`);
-    const otherMatches = listRuleMatches(allRules.filter((rule) => !stableRules.includes(rule)));
-    if (
-      otherMatches.some((match) =>
-        listRuleMatches(stableRules).some((stableMatch) => wouldPreviewOverrideMatch(match, stableMatch, true)),
-      )
-    )
-      return problem(OVERLAPPING_RULE_REASON);
-    const spec = cloneJsonWithChanges({
-      ...asRecord(object['spec']),
-      rules: stableRules.map((rule) => buildPreviewRule(rule, service, condition)),
-    });
-    return ok({ labels: buildLabelsForCopy(object), fields: { spec } });
-  },
-  address: (object, service) => {
-    const host = asString(asArray(asRecord(object['spec'])['hostnames'])[0]);
-    const [rule] = listSpecRules(object).filter((candidate) =>
-      asArray(candidate['backendRefs']).map(asRecord).some(isActiveBackendForService(service)),
-    );
-    const path = asRecord(asRecord(asArray(rule?.['matches'])[0])['path']);
-    return host === null ? null : `${host}${asString(path['value']) ?? '/'}`;
-  },
-  names: (copy) =>
-    listSpecRules(copy).flatMap((rule, ruleIndex) =>
-      asArray(rule['backendRefs']).map(
-        (entry, index) =>
-          [`/spec/rules/${ruleIndex}/backendRefs/${index}/name`, asString(asRecord(entry)['name']) ?? ''] as const,
-      ),
-    ),
-  status: ({ ref, object }) => verifyGatewayRouteStatus({ ref, object, rules: [] }),
-};
-
-const getRequestMirrorConfig = (filter: unknown): UnknownRecord => asRecord(asRecord(filter)['requestMirror']);
-
-const findActiveStableBackend = (rule: UnknownRecord, service: string): UnknownRecord | undefined =>
-  asArray(rule['backendRefs']).map(asRecord).find(isActiveBackendForService(service));
-
-/**
- * Mirrors traffic with the RequestMirror filter and its `percent` field, which is standard since Gateway API 1.3:
- * https://gateway-api.sigs.k8s.io/reference/spec/#httprequestmirrorfilter
- */
-const mirrorAdapter: MirrorAdapter = {
-  describeObstacle: (object) => {
-    if (object.kind !== 'HTTPRoute' || getApiGroup(object) !== 'gateway.networking.k8s.io')
-      return `${object.kind} does not support percentage-based mirroring`;
-    const unsupportedProfile = listParentStatuses(object)
-      .map(({ controllerName }) => getGatewayProfile(controllerName))
-      .find(({ mirrors }) => mirrors !== true);
-    return unsupportedProfile === undefined
-      ? null
-      : `${unsupportedProfile.title} is not known to support percentage-based mirroring`;
-  },
-  rules: (object, service, canaryService) =>
-    listSpecRules(object).flatMap((rule, index) => {
-      const entry = findActiveStableBackend(rule, service);
-      if (entry === undefined) return [];
-      const pointer = `/spec/rules/${index}/filters`;
-      const filters = asArray(rule['filters']);
-      const mirrorIndex = filters.findIndex(
-        (filter) => asRecord(getRequestMirrorConfig(filter)['backendRef'])['name'] === canaryService,
-      );
-      const buildMirrorFilter = (percent: number) =>
-        cloneJsonWithChanges({
-          type: 'RequestMirror',
-          requestMirror: { backendRef: { name: canaryService, port: entry['port'] }, percent },
-        });
-      return [
-        {
-          share:
-            mirrorIndex < 0
-              ? null
-              : Math.round(Number(getRequestMirrorConfig(filters[mirrorIndex])['percent'] ?? 100) * 100),
-          identity:
-            mirrorIndex < 0
-              ? []
-              : [buildTestOperation(`${pointer}/${mirrorIndex}/requestMirror/backendRef/name`, canaryService)],
-          put: (share) => {
-            if (mirrorIndex >= 0)
-              return [buildAddOperation(`${pointer}/${mirrorIndex}/requestMirror/percent`, share / 100)];
-            return [
-              filters.length === 0
-                ? buildAddOperation(pointer, [buildMirrorFilter(share / 100)])
-                : buildAddOperation(`${pointer}/-`, buildMirrorFilter(share / 100)),
-            ];
-          },
-          remove: [buildRemoveOperation(filters.length === 1 ? pointer : `${pointer}/${mirrorIndex}`)],
-        },
-      ];
-    }),
-};
 
 const GROUP = 'gateway.networking.k8s.io';
 
@@ -300,14 +116,14 @@ const UDP_ROUTE: UnsplittableKind = {
  * a ServiceImport and Envoy Gateway's Backend (https://gateway.envoyproxy.io/docs/tasks/traffic/backend).
  */
 const describeNonServiceBackend: NonNullable<TrafficRouter['describeOtherController']> = (object) => {
-  const refs = asArray(asRecord(object['spec'])['rules']).flatMap((rule) => asArray(asRecord(rule)['backendRefs']));
-  const nonServiceRef = refs.map(asRecord).find((ref) => !isServiceBackendRef(ref));
-  return nonServiceRef === undefined
-    ? null
-    : {
-        whose: `routes to ${asString(nonServiceRef['kind'])} ${asString(nonServiceRef['name'])}, which is not a Service`,
-        wayOut: 'point its backendRefs at the Service',
-      };
+  const nonServiceRef = listGatewayRouteRules(object)
+    .flatMap(listBackendRefs)
+    .find((ref) => !isServiceBackendRef(ref));
+  if (nonServiceRef === undefined) return null;
+  return {
+    whose: `routes to ${asString(nonServiceRef.kind)} ${nonServiceRef.name}, which is not a Service`,
+    wayOut: 'point its backendRefs at the Service',
+  };
 };
 
 const gatewayWeightedRouter = createWeightedRouter({
@@ -330,7 +146,7 @@ const gatewayWeightedRouter = createWeightedRouter({
 /** The router for the Kubernetes Gateway API, which sets the weights of a route's `backendRefs`. */
 export const gatewayApiRouter: TrafficRouter = {
   ...withStickySessions(
-    withPreviewRoutes(withTrafficMirroring(gatewayWeightedRouter, mirrorAdapter), [previewRoute]),
+    withPreviewRoutes(withTrafficMirroring(gatewayWeightedRouter, gatewayMirrorAdapter), [gatewayPreviewAdapter]),
     createHttpRouteStickyAdapter(parseGatewayRouteRules),
   ),
   describeOtherController: describeNonServiceBackend,

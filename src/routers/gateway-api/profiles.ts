@@ -1,7 +1,8 @@
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
+import { asString } from '../../util/shape.ts';
 import type { Ms } from '../../util/units.ts';
 import type { RelativeLimits } from '../base/weighted/adapter.ts';
+import { listParentStatuses } from './resources.ts';
 
 /** Describes how one Gateway API implementation behaves where the specification leaves room. */
 export interface GatewayProfile {
@@ -250,9 +251,6 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
     metrics: 'metrics: `envoy_cluster_upstream_rq`',
   },
 ];
-
-export const listParentStatuses = (object: KubeObject): readonly UnknownRecord[] =>
-  asArray(asRecord(object['status'])['parents']).map(asRecord);
 
 /**
  * Returns the profile for a controller name, or the generic one. The full name is tried before its domain, because one

@@ -4,13 +4,20 @@
 import type { Finding } from '../../findings/finding.ts';
 import { getApiGroup } from '../../kube/objects/objects.ts';
 import { hasMatchCohort } from '../../model/cohort.ts';
-import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
+import { asArray, asRecord } from '../../util/shape.ts';
 import { createRouteFinding } from '../base/findings.ts';
 import { listRuleMatches, wouldPreviewOverrideMatch } from '../base/preview/adapter.ts';
 import { buildStickyUnsupportedFinding, type StickyAdapter, type StickyRoute } from '../base/sticky/adapter.ts';
 import { type CookieRuleFormat, createCookieRulesAdapter, type SourceRule } from '../base/sticky/cookie-rules.ts';
 import type { RouteAdapter } from '../base/weighted/adapter.ts';
-import { GATEWAY_PROFILES, type GatewayProfile, getGatewayProfile, listParentStatuses } from './profiles.ts';
+import { GATEWAY_PROFILES, type GatewayProfile, getGatewayProfile } from './profiles.ts';
+import {
+  addHeaderToMatches,
+  type HttpRouteFilter,
+  type HttpRouteRule,
+  listGatewayRouteRules,
+  listParentStatuses,
+} from './resources.ts';
 
 /**
  * The controllers that support both `ResponseHeaderModifier` on a backendRef and `RegularExpression` header matches:
@@ -29,20 +36,16 @@ const listControllerProfiles = ({ object }: StickyRoute): readonly GatewayProfil
   listParentStatuses(object).map(({ controllerName }) => getGatewayProfile(controllerName));
 
 const withSetCookieFilter: CookieRuleFormat['withCookie'] = (headers, value) => {
-  const filters = asArray(headers).map(asRecord);
-  const existingFilter = filters.find(({ type }) => type === RESPONSE_HEADER_MODIFIER);
-  const { add, ...others } = asRecord(existingFilter?.['responseHeaderModifier']);
-  const addedHeaders = [
-    ...asArray(add).filter((header) => asRecord(header)['name'] !== 'Set-Cookie'),
-    ...(value === null ? [] : [{ name: 'Set-Cookie', value }]),
-  ];
-  const modifier = addedHeaders.length === 0 ? others : { ...others, add: addedHeaders };
+  const filters: readonly HttpRouteFilter[] = asArray(headers).map(asRecord);
+  const filterIndex = filters.findIndex(({ type }) => type === RESPONSE_HEADER_MODIFIER);
+  const { add = [], ...otherChanges } = filters[filterIndex]?.responseHeaderModifier ?? {};
+  const addedHeaders = add.filter(({ name }) => name !== 'Set-Cookie');
+  if (value !== null) addedHeaders.push({ name: 'Set-Cookie', value });
+  const modifier = addedHeaders.length === 0 ? otherChanges : { ...otherChanges, add: addedHeaders };
   const modifierFilters =
     Object.keys(modifier).length === 0 ? [] : [{ type: RESPONSE_HEADER_MODIFIER, responseHeaderModifier: modifier }];
   const updatedFilters =
-    existingFilter === undefined
-      ? [...filters, ...modifierFilters]
-      : filters.flatMap((filter) => (filter === existingFilter ? modifierFilters : [filter]));
+    filterIndex < 0 ? [...filters, ...modifierFilters] : filters.toSpliced(filterIndex, 1, ...modifierFilters);
   return updatedFilters.length === 0 ? undefined : updatedFilters;
 };
 
@@ -52,10 +55,7 @@ const withSetCookieFilter: CookieRuleFormat['withCookie'] = (headers, value) => 
  */
 const buildCookieMatchRule: CookieRuleFormat['copy'] = (_route, { name: _name, ...rule }, pattern, backend) => ({
   ...rule,
-  matches: listRuleMatches([rule]).map((match) => ({
-    ...match,
-    headers: [{ type: 'RegularExpression', name: 'Cookie', value: pattern }, ...asArray(match['headers'])],
-  })),
+  matches: addHeaderToMatches(rule, { type: 'RegularExpression', name: 'Cookie', value: pattern }),
   backendRefs: [{ ...backend, weight: 1 }],
 });
 
@@ -76,9 +76,10 @@ const checkControllerSupportsSticky = (route: StickyRoute): readonly Finding[] =
 };
 
 const checkRuleSupportsSticky = (route: StickyRoute, { rule, fields }: SourceRule): readonly Finding[] => {
-  if (fields['sessionPersistence'] !== undefined)
+  const { name, sessionPersistence }: HttpRouteRule = fields;
+  if (sessionPersistence !== undefined)
     return [buildStickyUnsupportedFinding(route, `${rule.text} has sessionPersistence`, 'Remove one of the two.')];
-  if (asString(fields['name']) === null) return [];
+  if (name === undefined) return [];
   return [
     createRouteFinding(
       'sticky-named-rule',
@@ -91,12 +92,10 @@ const checkRuleSupportsSticky = (route: StickyRoute, { rule, fields }: SourceRul
 };
 
 const checkCookieRuleConflicts = (route: StickyRoute, sources: readonly SourceRule[]): readonly Finding[] => {
-  const allRules = asArray(asRecord(route.object['spec'])['rules']).map(asRecord);
-  const stableRules: readonly UnknownRecord[] = sources.map(({ fields }) => fields);
-  const [ruleCount, matchCount] = [
-    allRules.length + 2 * stableRules.length,
-    listRuleMatches(allRules).length + 2 * listRuleMatches(stableRules).length,
-  ];
+  const allRules = listGatewayRouteRules(route.object);
+  const stableMatches = listRuleMatches(sources.map(({ fields }) => fields));
+  const ruleCount = allRules.length + 2 * sources.length;
+  const matchCount = listRuleMatches(allRules).length + 2 * stableMatches.length;
   if (ruleCount > HTTP_ROUTE_LIMITS.rules || matchCount > HTTP_ROUTE_LIMITS.matches) {
     const reason = `it would need ${ruleCount} rules with ${matchCount} matches, and the limits are ${HTTP_ROUTE_LIMITS.rules} and ${HTTP_ROUTE_LIMITS.matches}`;
     return [
@@ -110,12 +109,10 @@ const checkCookieRuleConflicts = (route: StickyRoute, sources: readonly SourceRu
   const otherMatches = listRuleMatches(
     allRules.filter((_, index) => !sources.some(({ rule }) => rule.index === index)),
   );
-  if (
-    !otherMatches.some((match) =>
-      listRuleMatches(stableRules).some((stableMatch) => wouldPreviewOverrideMatch(match, stableMatch, true)),
-    )
-  )
-    return [];
+  const overridesOtherRule = otherMatches.some((match) =>
+    stableMatches.some((stableMatch) => wouldPreviewOverrideMatch(match, stableMatch, true)),
+  );
+  if (!overridesOtherRule) return [];
   const reason = 'a cookie match would outrank a rule for another backend that has the same path';
   return [buildStickyUnsupportedFinding(route, reason, 'Give that rule its own path, or remove `sticky`.')];
 };
@@ -126,22 +123,24 @@ const checkStickyHttpRoute: CookieRuleFormat['check'] = (route, sources) => {
     return [
       buildStickyUnsupportedFinding(route, 'only an HTTPRoute of gateway.networking.k8s.io does', 'Remove `sticky`.'),
     ];
+  const findings: Finding[] = [];
   // A cookie rule and a preview rule each have one more header match than the user's rule. The older route wins such a
   // tie, so the preview would lose.
-  const reason = "testers who have stable's cookie would not reach the preview";
-  return [
-    ...(target.preview !== undefined && !hasMatchCohort(target)
-      ? [buildStickyUnsupportedFinding(route, reason, 'Remove `preview` or `sticky`.')]
-      : []),
-    ...checkControllerSupportsSticky(route),
-    ...checkCookieRuleConflicts(route, sources),
-    ...sources.flatMap((source) => checkRuleSupportsSticky(route, source)),
-  ];
+  if (target.preview !== undefined && !hasMatchCohort(target)) {
+    const reason = "testers who have stable's cookie would not reach the preview";
+    findings.push(buildStickyUnsupportedFinding(route, reason, 'Remove `preview` or `sticky`.'));
+  }
+  findings.push(...checkControllerSupportsSticky(route), ...checkCookieRuleConflicts(route, sources));
+  for (const source of sources) findings.push(...checkRuleSupportsSticky(route, source));
+  return findings;
 };
 
 export const createHttpRouteStickyAdapter = (rules: RouteAdapter['rules']): StickyAdapter =>
   createCookieRulesAdapter({
-    ...{ rules, copy: buildCookieMatchRule, withCookie: withSetCookieFilter, check: checkStickyHttpRoute },
+    rules,
+    copy: buildCookieMatchRule,
+    withCookie: withSetCookieFilter,
+    check: checkStickyHttpRoute,
     kinds: 'HTTPRoute',
     list: 'rules',
     matches: 'matches',
