@@ -2,10 +2,10 @@ import type { Finding } from '../../findings/finding.ts';
 import { formatObjectRef } from '../../kube/objects/objects.ts';
 import type { Verification } from '../../model/traffic.ts';
 import { formatNameList } from '../../util/name-suggestions.ts';
-import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
+import { asArray, asRecord, asString } from '../../util/shape.ts';
 import { createRouteFinding } from '../base/findings.ts';
 import { truncateQuotedText } from '../base/status.ts';
-import type { RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
+import type { Backend, RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
 import { hasStableBackend, listBackendsByRole } from '../base/weighted/rules.ts';
 import {
   classifyDestinationHost,
@@ -13,23 +13,35 @@ import {
   listMirrorDestinations,
   parseIstioDestination,
 } from './destinations.ts';
+import { listVirtualServiceRules, RULE_SECTIONS, type VirtualServiceRule } from './virtual-service.ts';
 
-/** `observedGeneration` may be a number or a string, because Istio's JSON encodes 64-bit integers as strings. */
-const readObservedGeneration = (status: UnknownRecord): number => Number(status['observedGeneration'] ?? Number.NaN);
+// Istio's CRD preserves unknown fields in the status, so the types of its values are checked on reading.
+
+interface IstioStatus {
+  /** The generation as a number or a string, because Istio's JSON encodes 64-bit integers as strings. */
+  readonly observedGeneration?: unknown;
+  readonly validationMessages?: unknown;
+}
+
+interface AnalysisMessage {
+  readonly type?: unknown;
+  readonly level?: unknown;
+}
 
 /**
  * Lists the error codes from istiod's analysis of the current generation. That analysis is off by default, reports only
  * problems, and lags slightly. https://istio.io/latest/docs/reference/config/analysis
  */
 const listIstiodErrorCodes = ({ object }: Pick<WeightedRoute, 'object'>): readonly string[] => {
-  const status = asRecord(object['status']);
-  if (readObservedGeneration(status) !== object.metadata.generation) return [];
-  const codes = asArray(status['validationMessages']).flatMap((message) => {
-    const { type, level } = asRecord(message);
+  const status: IstioStatus = asRecord(object['status']);
+  if (Number(status.observedGeneration ?? Number.NaN) !== object.metadata.generation) return [];
+  const codes = new Set<string>();
+  for (const message of asArray(status.validationMessages)) {
+    const { type, level }: AnalysisMessage = asRecord(message);
     const code = asString(asRecord(type)['code']);
-    return code !== null && /^IST\d{4}$/.test(code) && asString(level)?.toUpperCase() === 'ERROR' ? [code] : [];
-  });
-  return [...new Set(codes)];
+    if (code !== null && /^IST\d{4}$/.test(code) && asString(level)?.toUpperCase() === 'ERROR') codes.add(code);
+  }
+  return [...codes];
 };
 
 /** Istio's code for a SchemaValidationError. Istiod ignores an object that has this error. */
@@ -39,46 +51,55 @@ const SCHEMA_VALIDATION_ERROR_CODE = 'IST0106';
  * Only an error that makes istiod drop the VirtualService counts as a rejection. IST0101 (unknown host) may concern
  * another rule, and is also reported for the canary Service until istiod has seen it.
  */
-export const verifyIstiodAnalysis = (route: WeightedRoute): Verification | null =>
-  listIstiodErrorCodes(route).includes(SCHEMA_VALIDATION_ERROR_CODE)
-    ? {
-        kind: 'refused',
-        code: 'route-not-accepted',
-        reason: `istiod rejected ${formatObjectRef(route.ref)}: ${SCHEMA_VALIDATION_ERROR_CODE}`,
-      }
-    : null;
+export const verifyIstiodAnalysis = (route: WeightedRoute): Verification | null => {
+  if (!listIstiodErrorCodes(route).includes(SCHEMA_VALIDATION_ERROR_CODE)) return null;
+  return {
+    kind: 'refused',
+    code: 'route-not-accepted',
+    reason: `istiod rejected ${formatObjectRef(route.ref)}: ${SCHEMA_VALIDATION_ERROR_CODE}`,
+  };
+};
 
 const truncateForMessage = (text: string): string => truncateQuotedText(text, 100);
 
-const getRuleFields = (route: WeightedRoute, { text }: RouteRule): UnknownRecord => {
-  const [, section = '', index = ''] = /^spec\.(\w+)\[(\d+)\]$/.exec(text) ?? [];
-  return asRecord(asArray(asRecord(route.object['spec'])[section])[Number(index)]);
+const getRuleFields = (route: WeightedRoute, rule: RouteRule): VirtualServiceRule => {
+  const section = RULE_SECTIONS.find((name) => name === rule.section) ?? 'http';
+  return listVirtualServiceRules(route.object, section)[rule.index] ?? {};
+};
+
+/** Returns the backend's subset if it selects another Deployment's pods behind stable's Service, and otherwise null. */
+const findOtherDeploymentSubset = (
+  route: WeightedRoute,
+  { fields }: Backend,
+  serviceNames: ServiceNames,
+): string | null => {
+  const { host = '', subset = null } = parseIstioDestination(fields) ?? {};
+  const isStableHost = classifyDestinationHost(host, route.ref.namespace, serviceNames) === 'stable';
+  return isStableHost && isOtherDeploymentSubset(subset, serviceNames) ? subset : null;
 };
 
 // The checks in this section can reject a rollout.
 
 /** Reports rules that delegate to another VirtualService, because their weights are in that object. */
-const checkDelegatedRules = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] =>
-  route.rules.flatMap((rule) => {
+const checkDelegatedRules = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
+  const findings: Finding[] = [];
+  for (const rule of route.rules) {
     const { delegate } = getRuleFields(route, rule);
-    if (!isRecord(delegate)) return [];
-    const name = truncateForMessage(asString(delegate['name']) ?? '?');
-    const namespace = truncateForMessage(asString(delegate['namespace']) || route.ref.namespace);
+    if (delegate === undefined) continue;
+    const name = truncateForMessage(delegate.name ?? '?');
+    const namespace = truncateForMessage(delegate.namespace || route.ref.namespace);
     const clause = `${rule.text} is delegated to VirtualService ${namespace}/${name}`;
     const routeInput = `virtualservice/${namespace === serviceNames.namespace ? '' : `${namespace}/`}${name}`;
     const advice = `If it routes to Service ${serviceNames.service}, add \`${routeInput}\` to \`route\`.`;
-    return route.rules.some(hasStableBackend)
-      ? [
-          createRouteFinding(
-            'istio-delegate',
-            route,
-            `: ${clause}, whose weights are updated only if it is also listed in \`route\``,
-            advice,
-            { severity: 'warning' },
-          ),
-        ]
-      : [createRouteFinding('istio-delegate', route, `: ${clause}, which has the weights`, advice)];
-  });
+    if (route.rules.some(hasStableBackend)) {
+      const text = `: ${clause}, whose weights are updated only if it is also listed in \`route\``;
+      findings.push(createRouteFinding('istio-delegate', route, text, advice, { severity: 'warning' }));
+    } else {
+      findings.push(createRouteFinding('istio-delegate', route, `: ${clause}, which has the weights`, advice));
+    }
+  }
+  return findings;
+};
 
 /**
  * Envoy rejects a rule whose weights are all 0, together with all other routes in the same push. This was measured with
@@ -138,24 +159,19 @@ const checkSharedServiceSubsets = (
         `Set \`subset: ${truncateForMessage(subsets.own[0] ?? '')}\` on its destination.`,
       ),
     ];
-  const otherBackend = rule.backends.find(({ fields, weight }) => {
-    const { host = '', subset = null } = parseIstioDestination(fields) ?? {};
-    return (
-      weight > 0 &&
-      classifyDestinationHost(host, route.ref.namespace, serviceNames) === 'stable' &&
-      isOtherDeploymentSubset(subset, serviceNames)
-    );
-  });
-  return otherBackend === undefined || (serviceNames.preview === undefined && serviceNames.mirrors === undefined)
-    ? []
-    : [
-        createRouteFinding(
-          'istio-shared-service',
-          route,
-          `: ${rule.text} routes to ${otherBackend.name}. \`preview\`, \`match\` and \`mirror\` cannot distinguish those requests from stable's`,
-          'Use weights only, or give these pods their own Service.',
-        ),
-      ];
+  if (serviceNames.preview === undefined && serviceNames.mirrors === undefined) return [];
+  const otherBackend = rule.backends.find(
+    (backend) => backend.weight > 0 && findOtherDeploymentSubset(route, backend, serviceNames) !== null,
+  );
+  if (otherBackend === undefined) return [];
+  return [
+    createRouteFinding(
+      'istio-shared-service',
+      route,
+      `: ${rule.text} routes to ${otherBackend.name}. \`preview\`, \`match\` and \`mirror\` cannot distinguish those requests from stable's`,
+      'Use weights only, or give these pods their own Service.',
+    ),
+  ];
 };
 
 /**
@@ -164,13 +180,7 @@ const checkSharedServiceSubsets = (
  */
 const checkStableSubsetIsRouted = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
   const backends = route.rules.flatMap((rule) => rule.backends);
-  const otherSubsets = backends.flatMap(({ fields }) => {
-    const { host = '', subset = null } = parseIstioDestination(fields) ?? {};
-    return classifyDestinationHost(host, route.ref.namespace, serviceNames) === 'stable' &&
-      isOtherDeploymentSubset(subset, serviceNames)
-      ? [subset ?? '']
-      : [];
-  });
+  const otherSubsets = backends.flatMap((backend) => findOtherDeploymentSubset(route, backend, serviceNames) ?? []);
   const [stableSubset] = serviceNames.subsets?.own ?? [];
   if (stableSubset === undefined || otherSubsets.length === 0 || backends.some(({ role }) => role !== 'foreign'))
     return [];
@@ -193,29 +203,27 @@ const checkExistingMirrors = (
   const roles = listMirrorDestinations(getRuleFields(route, rule)).map(({ host }) =>
     classifyDestinationHost(host, route.ref.namespace, serviceNames),
   );
-  return [
-    ...(roles.includes('canary')
-      ? [
-          createRouteFinding(
-            'istio-existing-mirror',
-            route,
-            `: ${rule.text} mirrors requests to Service ${serviceNames.canaryService}. They would count in the canary's metrics`,
-            'Remove the mirror.',
-          ),
-        ]
-      : []),
-    ...(roles.includes('stable')
-      ? [
-          createRouteFinding(
-            'istio-existing-mirror',
-            route,
-            `: ${rule.text} mirrors requests to Service ${serviceNames.service}. They stay on stable and count in its metrics`,
-            null,
-            { severity: 'warning' },
-          ),
-        ]
-      : []),
-  ];
+  const findings: Finding[] = [];
+  if (roles.includes('canary'))
+    findings.push(
+      createRouteFinding(
+        'istio-existing-mirror',
+        route,
+        `: ${rule.text} mirrors requests to Service ${serviceNames.canaryService}. They would count in the canary's metrics`,
+        'Remove the mirror.',
+      ),
+    );
+  if (roles.includes('stable'))
+    findings.push(
+      createRouteFinding(
+        'istio-existing-mirror',
+        route,
+        `: ${rule.text} mirrors requests to Service ${serviceNames.service}. They stay on stable and count in its metrics`,
+        null,
+        { severity: 'warning' },
+      ),
+    );
+  return findings;
 };
 
 // The checks in this section warn about behaviour that users may not expect.
@@ -241,28 +249,24 @@ const checkPartiallyQualifiedHosts = (route: WeightedRoute, rule: RouteRule): re
 };
 
 const collectRouteRuleWarnings = (route: WeightedRoute, rule: RouteRule): readonly Finding[] => {
-  const { fault } = getRuleFields(route, rule);
-  return [
-    ...checkPartiallyQualifiedHosts(route, rule),
-    ...(fault === undefined
-      ? []
-      : [
-          createRouteFinding(
-            'istio-fault-injection',
-            route,
-            `: ${rule.text} injects faults. Proxy metrics count them as failures of both versions`,
-          ),
-        ]),
-    ...(rule.text.startsWith('spec.http')
-      ? []
-      : [
-          createRouteFinding(
-            'route-splits-connections',
-            route,
-            `: ${rule.text} splits new connections only. Open connections stay on their current version`,
-          ),
-        ]),
-  ];
+  const findings = [...checkPartiallyQualifiedHosts(route, rule)];
+  if (getRuleFields(route, rule).fault !== undefined)
+    findings.push(
+      createRouteFinding(
+        'istio-fault-injection',
+        route,
+        `: ${rule.text} injects faults. Proxy metrics count them as failures of both versions`,
+      ),
+    );
+  if (rule.section !== 'http')
+    findings.push(
+      createRouteFinding(
+        'route-splits-connections',
+        route,
+        `: ${rule.text} splits new connections only. Open connections stay on their current version`,
+      ),
+    );
+  return findings;
 };
 
 const checkIstiodValidationErrors = (route: WeightedRoute): readonly Finding[] => {
@@ -283,21 +287,18 @@ const checkIstiodValidationErrors = (route: WeightedRoute): readonly Finding[] =
  * Checks a VirtualService for istiod's validation errors, and for settings in its rules that affect a traffic split.
  */
 export const checkIstioVirtualService: NonNullable<RouteAdapter['check']> = (route, serviceNames, isRolloutStarted) => {
-  const commonFindings = [...checkAllZeroWeights(route), ...checkIstiodValidationErrors(route)];
-  if (isRolloutStarted) return commonFindings;
-  return [
-    ...commonFindings,
-    ...checkDelegatedRules(route, serviceNames),
-    ...route.rules.flatMap((rule) => [
-      ...checkExistingMirrors(route, rule, serviceNames),
-      ...checkSharedServiceSubsets(route, rule, serviceNames),
-    ]),
-    ...route.rules
-      .filter(hasStableBackend)
-      .flatMap((rule) => [
-        ...checkAmbiguousStableSubset(route, rule, serviceNames),
-        ...collectRouteRuleWarnings(route, rule),
-      ]),
-    ...checkStableSubsetIsRouted(route, serviceNames),
-  ];
+  const findings = [...checkAllZeroWeights(route), ...checkIstiodValidationErrors(route)];
+  if (isRolloutStarted) return findings;
+
+  findings.push(...checkDelegatedRules(route, serviceNames));
+  for (const rule of route.rules) {
+    findings.push(...checkExistingMirrors(route, rule, serviceNames));
+    findings.push(...checkSharedServiceSubsets(route, rule, serviceNames));
+  }
+  for (const rule of route.rules.filter(hasStableBackend)) {
+    findings.push(...checkAmbiguousStableSubset(route, rule, serviceNames));
+    findings.push(...collectRouteRuleWarnings(route, rule));
+  }
+  findings.push(...checkStableSubsetIsRouted(route, serviceNames));
+  return findings;
 };

@@ -1,7 +1,15 @@
+import type { KubeObject } from '../../kube/objects/objects.ts';
 import { parseServiceHost, replaceServiceInHost } from '../../kube/objects/service-host.ts';
-import { asArray, asCount, asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
+import { asArray, asRecord, asString } from '../../util/shape.ts';
+import { asObjectList } from '../base/typed-fields.ts';
 import type { BackendRole, ServiceNames } from '../base/weighted/adapter.ts';
 import { classifyBackendService } from '../base/weighted/entries.ts';
+import {
+  type DestinationFields,
+  listVirtualServiceRules,
+  type RouteDestination,
+  type VirtualServiceRule,
+} from './virtual-service.ts';
 
 /**
  * The destination of a VirtualService route:
@@ -14,12 +22,44 @@ export interface IstioDestination {
 }
 
 /** Parses the `destination` of a route entry. Returns null if it has no host. */
-export const parseIstioDestination = (entry: unknown): IstioDestination | null => {
-  const { host, port, subset } = asRecord(asRecord(entry)['destination']);
-  const name = asString(host);
-  return name === null
-    ? null
-    : { host: name, port: asCount(asRecord(port)['number']), subset: asString(subset) || null };
+export const parseIstioDestination = ({ destination }: RouteDestination): IstioDestination | null => {
+  const { host, port, subset } = destination ?? {};
+  return host === undefined ? null : { host, port: port?.number ?? null, subset: subset || null };
+};
+
+/**
+ * Finds the rule's destination that sends traffic to stable. A rule's only destination gets all traffic, even at weight
+ * 0.
+ */
+const findActiveStableDestination = (
+  rule: VirtualServiceRule,
+  namespace: string,
+  service: string,
+): RouteDestination | null => {
+  const entries = asObjectList(rule.route);
+  for (const entry of entries) {
+    const serviceHost = parseServiceHost(entry.destination?.host ?? '', namespace);
+    if (serviceHost?.name !== service || serviceHost.namespace !== namespace) continue;
+    if (entries.length === 1 || (entry.weight ?? 0) > 0) return entry;
+  }
+  return null;
+};
+
+/** A rule in `spec.http` that sends traffic to stable, with its position and its destination for stable. */
+export interface StableHttpRule {
+  readonly rule: VirtualServiceRule;
+  readonly index: number;
+  readonly stable: RouteDestination;
+}
+
+/** Lists the rules in `spec.http` that send traffic to stable, including preview rules that currently do. */
+export const listStableHttpRules = (object: KubeObject, service: string): readonly StableHttpRule[] => {
+  const stableRules: StableHttpRule[] = [];
+  for (const [index, rule] of listVirtualServiceRules(object, 'http').entries()) {
+    const stable = findActiveStableDestination(rule, object.metadata.namespace ?? '', service);
+    if (stable !== null) stableRules.push({ rule, index, stable });
+  }
+  return stableRules;
 };
 
 /**
@@ -40,22 +80,19 @@ interface ClassifiedDestination {
 }
 
 const classifyDestinations = (
-  list: unknown,
+  entries: readonly RouteDestination[],
   namespace: string,
   serviceNames: ServiceNames,
-): readonly ClassifiedDestination[] =>
-  asArray(list).flatMap((entry) => {
+): readonly ClassifiedDestination[] => {
+  const destinations: ClassifiedDestination[] = [];
+  for (const entry of entries) {
     const destination = parseIstioDestination(entry);
-    if (destination === null) return [];
-    const { host, subset } = destination;
-    return [
-      {
-        role: classifyDestinationHost(host, namespace, serviceNames),
-        subset,
-        weight: asCount(asRecord(entry)['weight']) ?? 0,
-      },
-    ];
-  });
+    if (destination === null) continue;
+    const role = classifyDestinationHost(destination.host, namespace, serviceNames);
+    destinations.push({ role, subset: destination.subset, weight: entry.weight ?? 0 });
+  }
+  return destinations;
+};
 
 /**
  * Finds the subsets in a list of destinations that belong to stable. If there are several candidates, it picks the one
@@ -63,11 +100,11 @@ const classifyDestinations = (
  * weight.
  */
 export const findStableSubsets = (
-  list: unknown,
+  entries: readonly RouteDestination[],
   namespace: string,
   serviceNames: ServiceNames,
 ): ReadonlySet<string | null> => {
-  const destinations = classifyDestinations(list, namespace, serviceNames).filter(
+  const destinations = classifyDestinations(entries, namespace, serviceNames).filter(
     ({ role, subset }) => role !== 'stable' || !isOtherDeploymentSubset(subset, serviceNames),
   );
   const stableDestinations = destinations.filter(({ role }) => role === 'stable');
@@ -80,10 +117,16 @@ export const findStableSubsets = (
   return weightedSubsets.size === 0 ? allSubsets : weightedSubsets;
 };
 
+/** The fields of a DestinationRule's spec. They come from the saved plan, so their types are checked on reading. */
+interface SavedDestinationRuleSpec {
+  readonly host?: unknown;
+  readonly subsets?: unknown;
+}
+
 /** Returns true if a copied DestinationRule defines this subset for the canary's host. */
 const hasCanarySubset = ({ namespace, canaryService, companions }: ServiceNames, subset: string): boolean =>
   companions.some(({ ref, body }) => {
-    const { host, subsets } = asRecord(asRecord(body)['spec']);
+    const { host, subsets }: SavedDestinationRuleSpec = asRecord(asRecord(body)['spec']);
     const service = parseServiceHost(asString(host) ?? '', namespace);
     return (
       ref.kind === 'DestinationRule' &&
@@ -96,24 +139,21 @@ const hasCanarySubset = ({ namespace, canaryService, companions }: ServiceNames,
  * Builds the canary's destination from stable's, with the host in the same format. The subset is kept only if the
  * canary's host defines it, because an unknown subset causes 503s. Without a subset, all canary pods are selected.
  */
-export const buildCanaryDestination = (entry: UnknownRecord, serviceNames: ServiceNames): UnknownRecord => {
-  const destination = asRecord(entry['destination']);
-  const { host = '', subset = null } = parseIstioDestination(entry) ?? {};
-  const { subset: _subset, ...rest } = destination;
+export const buildCanaryDestination = (entry: RouteDestination, serviceNames: ServiceNames): DestinationFields => {
+  const { subset, ...rest } = entry.destination ?? {};
   return {
     ...rest,
-    host: replaceServiceInHost(host, serviceNames.canaryService ?? ''),
-    ...(subset !== null && hasCanarySubset(serviceNames, subset) ? { subset } : {}),
+    host: replaceServiceInHost(rest.host ?? '', serviceNames.canaryService ?? ''),
+    ...(subset && hasCanarySubset(serviceNames, subset) ? { subset } : {}),
   };
 };
 
 /** Lists the destinations to which a rule mirrors requests. Mirrors at 0% are left out. */
-export const listMirrorDestinations = (rule: unknown): readonly IstioDestination[] => {
-  const { mirror, mirrors, mirrorPercentage } = asRecord(rule);
-  const singleMirror = isRecord(mirror) ? [{ destination: mirror, percentage: mirrorPercentage }] : [];
-  return [...singleMirror, ...asArray(mirrors)].flatMap((policy) => {
-    const isOff = asRecord(asRecord(policy)['percentage'])['value'] === 0;
-    const destination = parseIstioDestination(policy);
-    return isOff || destination === null ? [] : [destination];
-  });
+export const listMirrorDestinations = (rule: VirtualServiceRule): readonly IstioDestination[] => {
+  const { mirror, mirrorPercentage = {}, mirrors = [] } = rule;
+  const policies = mirror === undefined ? mirrors : [{ destination: mirror, percentage: mirrorPercentage }, ...mirrors];
+  return policies
+    .filter(({ percentage }) => percentage?.value !== 0)
+    .map(parseIstioDestination)
+    .filter((destination) => destination !== null);
 };

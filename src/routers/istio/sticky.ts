@@ -1,11 +1,12 @@
 // Implements `sticky: true` for VirtualServices, by giving each destination its own response headers (Istio 1.31,
 // pilot/pkg/networking/core/route/route.go). A DestinationRule's `consistentHash` is not used, because it picks a pod
 // only after the weights have picked a destination (envoyproxy/envoy#8167).
-import { asArray, asRecord, type UnknownRecord } from '../../util/shape.ts';
+import { asRecord, type UnknownRecord } from '../../util/shape.ts';
 import { buildStickyUnsupportedFinding, type StickyAdapter, type StickyRoute } from '../base/sticky/adapter.ts';
 import { type CookieRuleFormat, createCookieRulesAdapter } from '../base/sticky/cookie-rules.ts';
 import type { RouteAdapter } from '../base/weighted/adapter.ts';
 import { parseIstioDestination } from './destinations.ts';
+import { addHeaderCondition, type DestinationHeaders } from './virtual-service.ts';
 
 const buildStickyRuleName = ({ target }: StickyRoute): string => `canary-rollout-sticky-${target.service}`;
 
@@ -16,8 +17,8 @@ const withFieldUnlessEmpty = (fields: UnknownRecord, field: string, value: Unkno
 };
 
 const withSetCookieHeader: CookieRuleFormat['withCookie'] = (headers, value) => {
-  const response = asRecord(asRecord(headers)['response']);
-  const { 'set-cookie': _old, ...others } = asRecord(response['add']);
+  const { response = {} }: DestinationHeaders = asRecord(headers);
+  const { 'set-cookie': _old, ...others } = response.add ?? {};
   const add = value === null ? others : { ...others, 'set-cookie': value };
   const updatedHeaders = withFieldUnlessEmpty(
     asRecord(headers),
@@ -27,37 +28,28 @@ const withSetCookieHeader: CookieRuleFormat['withCookie'] = (headers, value) => 
   return Object.keys(updatedHeaders).length === 0 ? undefined : updatedHeaders;
 };
 
-const buildCookieMatchRule: CookieRuleFormat['copy'] = (route, rule, pattern, { weight: _weight, ...backend }) => {
-  const matches = asArray(rule['match']).map(asRecord);
-  return {
-    ...rule,
-    name: buildStickyRuleName(route),
-    match: (matches.length === 0 ? [{}] : matches).map((match: UnknownRecord) => ({
-      ...match,
-      headers: { ...asRecord(match['headers']), cookie: { regex: pattern } },
-    })),
-    route: [backend],
-  };
-};
+const buildCookieMatchRule: CookieRuleFormat['copy'] = (route, rule, pattern, { weight: _weight, ...backend }) => ({
+  ...rule,
+  name: buildStickyRuleName(route),
+  match: addHeaderCondition(rule, 'cookie', { regex: pattern }),
+  route: [backend],
+});
 
 export const createVirtualServiceStickyAdapter = (rules: RouteAdapter['rules']): StickyAdapter =>
   createCookieRulesAdapter({
-    ...{ rules, copy: buildCookieMatchRule, withCookie: withSetCookieHeader },
+    rules,
+    copy: buildCookieMatchRule,
+    withCookie: withSetCookieHeader,
     kinds: 'VirtualService',
     list: 'http',
     matches: 'match',
     headers: 'headers',
     position: 'before',
-    check: (route, sources) =>
-      sources.length > 0
-        ? []
-        : [
-            buildStickyUnsupportedFinding(
-              route,
-              `no rule in spec.http routes to Service ${route.target.service}`,
-              'Remove `sticky`.',
-            ),
-          ],
+    check: (route, sources) => {
+      if (sources.length > 0) return [];
+      const reason = `no rule in spec.http routes to Service ${route.target.service}`;
+      return [buildStickyUnsupportedFinding(route, reason, 'Remove `sticky`.')];
+    },
     field: (route) => `spec.http[${buildStickyRuleName(route)}]`,
     backendField: ({ text }, { fields }) => `${text}.route[destination.host=${parseIstioDestination(fields)?.host}]`,
   });

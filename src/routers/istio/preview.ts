@@ -1,0 +1,106 @@
+// Implements previews for VirtualServices, with rules that are inserted into `spec.http`.
+import { buildAddOperation, buildRemoveOperation, buildTestOperation } from '../../kube/objects/json-patch.ts';
+import { replaceServiceInHost } from '../../kube/objects/service-host.ts';
+import { buildCohortCookiePattern } from '../../model/cohort-text.ts';
+import type { Cohort } from '../../model/traffic.ts';
+import { ok, problem } from '../../util/units.ts';
+import type { PreviewRule, PreviewRulesAdapter } from '../base/preview/adapter.ts';
+import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
+import { listStableHttpRules, type StableHttpRule } from './destinations.ts';
+import {
+  addHeaderCondition,
+  getVirtualServiceSpec,
+  listVirtualServiceRules,
+  type StringMatch,
+  type VirtualServiceRule,
+} from './virtual-service.ts';
+
+/**
+ * The name prefix of preview rules. The Service's name follows it, because several rollouts can share a VirtualService.
+ */
+const PREVIEW_RULE_PREFIX = 'canary-rollout-preview-';
+
+export const isIstioPreviewRule = ({ name }: VirtualServiceRule): boolean =>
+  name?.startsWith(PREVIEW_RULE_PREFIX) === true;
+
+/**
+ * Istio requires header names in lower case:
+ * https://istio.io/latest/docs/reference/config/networking/virtual-service/#HTTPMatchRequest
+ */
+const buildCohortHeaderMatch = (cohort: Cohort): readonly [name: string, match: StringMatch] =>
+  cohort.kind === 'header'
+    ? [cohort.name.toLowerCase(), { exact: cohort.value }]
+    : ['cookie', { regex: buildCohortCookiePattern(cohort) }];
+
+const buildPreviewRule = (
+  { rule, stable }: StableHttpRule,
+  service: string,
+  previewService: string,
+  cohort: Cohort,
+): VirtualServiceRule => {
+  const { mirrors = [], ...ruleFields } = rule;
+  // The rollout's own mirror, which is at 0% at this point, is dropped so that preview requests are never mirrored.
+  const keptMirrors = mirrors.filter(({ percentage }) => percentage?.value !== 0);
+  const { weight: _weight, destination = {}, ...entryFields } = stable;
+  // The subset is dropped, because subsets are defined for stable's host.
+  const { subset: _subset, ...destinationFields } = destination;
+  const host = replaceServiceInHost(destination.host ?? '', previewService);
+  return {
+    ...ruleFields,
+    ...(keptMirrors.length === 0 ? {} : { mirrors: keptMirrors }),
+    name: `${PREVIEW_RULE_PREFIX}${service}`,
+    match: addHeaderCondition(rule, ...buildCohortHeaderMatch(cohort)),
+    route: [{ ...entryFields, destination: { ...destinationFields, host } }],
+  };
+};
+
+/**
+ * Returns true if the rule already matches on this header. `withoutHeaders` counts too, because a copy with the preview
+ * condition would match nothing.
+ */
+const hasHeaderMatch = ({ match = [] }: VirtualServiceRule, name: string): boolean =>
+  match
+    .flatMap(({ headers, withoutHeaders }) => Object.keys({ ...headers, ...withoutHeaders }))
+    .some((header) => header.toLowerCase() === name);
+
+/** Istio uses the first rule that matches, so each preview rule is inserted ahead of the rule that it copies. */
+export const istioPreviewAdapter: PreviewRulesAdapter = {
+  open: (object, service, previewService, cohort) => {
+    const [header] = buildCohortHeaderMatch(cohort);
+    const stableRules = listStableHttpRules(object, service).filter(({ rule }) => !isIstioPreviewRule(rule));
+    if (stableRules.length === 0) return problem(`no rule in spec.http routes to Service ${service}`);
+    if (stableRules.some(({ rule }) => hasHeaderMatch(rule, header)))
+      return problem(`its rules already match on the header ${header}`);
+    // Rules are inserted starting from the last, so that no index moves before it is used.
+    const operations = stableRules.toReversed().map((stableRule) => {
+      const previewRule = buildPreviewRule(stableRule, service, previewService, cohort);
+      return buildAddOperation(`/spec/http/${stableRule.index}`, cloneJsonWithChanges(previewRule));
+    });
+    return ok(operations);
+  },
+  address: (object, service) => {
+    const host = getVirtualServiceSpec(object).hosts?.[0];
+    if (host === undefined || host.startsWith('*')) return null;
+    const uri = listStableHttpRules(object, service)[0]?.rule.match?.[0]?.uri;
+    return `${host}${uri?.prefix ?? uri?.exact ?? '/'}`;
+  },
+  rules: (object, service) => {
+    const name = `${PREVIEW_RULE_PREFIX}${service}`;
+    const previewRules: PreviewRule[] = [];
+    for (const [index, rule] of listVirtualServiceRules(object, 'http').entries()) {
+      if (rule.name !== name) continue;
+      const pointer = `/spec/http/${index}`;
+      const host = rule.route?.[0]?.destination?.host ?? '';
+      previewRules.push({
+        service: host.split('.')[0] ?? '',
+        identity: [buildTestOperation(`${pointer}/name`, name)],
+        point: (targetService) => [
+          buildAddOperation(`${pointer}/route/0/destination/host`, replaceServiceInHost(host, targetService)),
+        ],
+        remove: [buildRemoveOperation(pointer)],
+      });
+    }
+    return previewRules;
+  },
+  fields: (_object, service) => [`spec.http[${PREVIEW_RULE_PREFIX}${service}]`],
+};
