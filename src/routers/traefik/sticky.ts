@@ -7,7 +7,7 @@ import {
   getValueAtPointer,
   type PatchOperation,
 } from '../../kube/objects/json-patch.ts';
-import { asRecord, asString, toCanonicalJson } from '../../util/shape.ts';
+import { asRecord, toCanonicalJson } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
 import {
   buildStickyUnsupportedFinding,
@@ -17,13 +17,14 @@ import {
 } from '../base/sticky/adapter.ts';
 import type { Backend, RouteAdapter } from '../base/weighted/adapter.ts';
 import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
+import { getTraefikServiceEntry, getTraefikServiceSpec } from './resources.ts';
 
 const STICKY_POINTER = '/spec/weighted/sticky';
 
 const readStickyConfig = ({ object }: StickyRoute): Json => (getValueAtPointer(object, STICKY_POINTER) ?? null) as Json;
 
 const hasRolloutCookie = (route: StickyRoute): boolean =>
-  asString(getValueAtPointer(route.object, `${STICKY_POINTER}/cookie/name`))?.startsWith(route.cookie.name) === true;
+  getTraefikServiceSpec(route.object).weighted?.sticky?.cookie?.name?.startsWith(route.cookie.name) === true;
 
 const restoreStickyConfig = (route: StickyRoute): readonly PatchOperation[] => {
   if (!hasRolloutCookie(route)) return [];
@@ -40,8 +41,9 @@ const restoreStickyConfig = (route: StickyRoute): readonly PatchOperation[] => {
 const buildStickyCookieOperations = (route: StickyRoute, stable: Backend | undefined): readonly PatchOperation[] => {
   const { name, maxAge } = route.cookie;
   const originalCookie = asRecord(asRecord(route.original)['cookie']);
+  const port = stable && getTraefikServiceEntry(stable).port;
   const desiredConfig = cloneJsonWithChanges({
-    cookie: { httpOnly: true, ...originalCookie, name: `${name}-${stable?.fields['port']}`, maxAge },
+    cookie: { httpOnly: true, ...originalCookie, name: `${name}-${port}`, maxAge },
   });
   return toCanonicalJson(desiredConfig) === toCanonicalJson(readStickyConfig(route))
     ? []
@@ -53,32 +55,33 @@ export const createTraefikStickyAdapter = (parseRules: RouteAdapter['rules']): S
     const rules = parseRules(object, target);
     return rules.ok ? rules.value.flatMap(({ backends }) => backends) : [];
   };
-  const listPinnedVersions = (route: StickyRoute): readonly StickyVersion[] =>
-    listRouteBackends(route).flatMap(({ role, weight }) =>
-      hasRolloutCookie(route) && role !== 'foreign' && weight > 0 ? [role] : [],
-    );
+  const listPinnedVersions = (route: StickyRoute): readonly StickyVersion[] => {
+    if (!hasRolloutCookie(route)) return [];
+    return listRouteBackends(route)
+      .filter(({ weight }) => weight > 0)
+      .map(({ role }) => role)
+      .filter((role) => role !== 'foreign');
+  };
   return {
     kinds: 'TraefikService',
-    check: (route) =>
-      route.ref.kind === 'TraefikService'
-        ? []
-        : [
-            buildStickyUnsupportedFinding(
-              route,
-              'Traefik has a cookie for the version only on a weighted TraefikService',
-              'Point an IngressRoute at a weighted TraefikService, and set `route` to that (docs/routers/traefik.md#sticky-sessions).',
-            ),
-          ],
+    check: (route) => {
+      if (route.ref.kind === 'TraefikService') return [];
+      return [
+        buildStickyUnsupportedFinding(
+          route,
+          'Traefik has a cookie for the version only on a weighted TraefikService',
+          'Point an IngressRoute at a weighted TraefikService, and set `route` to that (docs/routers/traefik.md#sticky-sessions).',
+        ),
+      ];
+    },
     original: readStickyConfig,
     listPinnedVersions,
     isPinned: (route) => new Set(listPinnedVersions(route)).size === 2,
-    write: (route, shouldPin) =>
-      shouldPin
-        ? buildStickyCookieOperations(
-            route,
-            listRouteBackends(route).find(({ role }) => role === 'stable'),
-          )
-        : restoreStickyConfig(route),
+    write: (route, shouldPin) => {
+      if (!shouldPin) return restoreStickyConfig(route);
+      const stable = listRouteBackends(route).find(({ role }) => role === 'stable');
+      return buildStickyCookieOperations(route, stable);
+    },
     release: () => [],
     remove: restoreStickyConfig,
     fields: () => ['spec.weighted.sticky'],
