@@ -53,7 +53,7 @@ export interface NginxIngressPath {
   readonly port: unknown;
 }
 
-export interface NginxIngressRule {
+interface NginxIngressRule {
   readonly fields: IngressRule;
   readonly paths: readonly NginxIngressPath[];
 }
@@ -66,7 +66,7 @@ const parseIngressPath = (host: string, fields: IngressPath): NginxIngressPath =
 const isObjectList = (list: unknown): boolean => Array.isArray(list) && list.every(isRecord);
 
 /** Parses the rules of an Ingress: https://kubernetes.io/docs/reference/kubernetes-api/service-resources/ingress-v1/ */
-export const parseIngressRules = (object: KubeObject): Result<readonly NginxIngressRule[], string> => {
+const parseIngressRules = (object: KubeObject): Result<readonly NginxIngressRule[], string> => {
   const list = getIngressSpec(object).rules ?? [];
   if (!isObjectList(list)) return problem('spec.rules is not a list of rules');
   const rules: NginxIngressRule[] = [];
@@ -92,16 +92,19 @@ export const truncateIngressText = (text: string): string => truncateQuotedText(
 export const formatHostAndPath = ({ host, path }: NginxIngressPath): string =>
   truncateIngressText(`${host === '' ? '*' : host}${path}`);
 
-export const listIngressServiceNames = (object: KubeObject): readonly string[] => {
+/** Lists the paths of all rules of an Ingress. The list is empty if its rules cannot be parsed. */
+export const listNginxIngressPaths = (object: KubeObject): readonly NginxIngressPath[] => {
   const rules = parseIngressRules(object);
-  const pathServices = rules.ok ? rules.value.flatMap(({ paths }) => paths.map(({ service }) => service)) : [];
+  return rules.ok ? rules.value.flatMap(({ paths }) => paths) : [];
+};
+
+export const listIngressServiceNames = (object: KubeObject): readonly string[] => {
+  const pathServices = listNginxIngressPaths(object).map(({ service }) => service);
   return [...pathServices, getDefaultBackendService(object)].filter((name) => name !== null);
 };
 
-export const listIngressPathsToService = (object: KubeObject, service: string): readonly NginxIngressPath[] => {
-  const rules = parseIngressRules(object);
-  return rules.ok ? rules.value.flatMap(({ paths }) => paths.filter((path) => path.service === service)) : [];
-};
+export const listIngressPathsToService = (object: KubeObject, service: string): readonly NginxIngressPath[] =>
+  listNginxIngressPaths(object).filter((path) => path.service === service);
 
 export const findIngressLocations = (object: KubeObject, service: string): Result<readonly RouteLocation[], string> => {
   const rules = parseIngressRules(object);
@@ -124,14 +127,15 @@ export const findIngressLocations = (object: KubeObject, service: string): Resul
 export const copyIngressRulesForService = (object: KubeObject, service: string, otherService: string): Json => {
   const rules = parseIngressRules(object);
   if (!rules.ok) return [];
-  const copies = rules.value.flatMap(({ fields, paths }) => {
+  const copies: IngressRule[] = [];
+  for (const { fields, paths } of rules.value) {
     const servicePaths = paths.filter((path) => path.service === service);
-    if (servicePaths.length === 0) return [];
+    if (servicePaths.length === 0) continue;
     const copiedPaths = servicePaths.map((path) => ({
       ...path.fields,
       backend: { service: { ...path.fields.backend.service, name: otherService } },
     }));
-    return [{ ...fields, http: { paths: copiedPaths } }];
-  });
+    copies.push({ ...fields, http: { paths: copiedPaths } });
+  }
   return JSON.parse(JSON.stringify(copies));
 };

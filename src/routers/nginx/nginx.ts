@@ -17,13 +17,13 @@ import { listExistingRoutes } from '../base/kinds.ts';
 import { type PreviewFieldsAdapter, withPreviewFields } from '../base/preview/fields.ts';
 import type { RouteFieldValue, SiblingRouteAdapter } from '../base/sibling/adapter.ts';
 import { createSiblingRouter } from '../base/sibling/router.ts';
+import { checkNginxIngress } from './check.ts';
 import {
-  checkNginxIngress,
   describeOtherIngressController,
   guessControllerFromAnnotations,
   hasF5Annotations,
   isNginxCompatibleIngress,
-} from './check.ts';
+} from './controller.ts';
 import {
   copyIngressRulesForService,
   findIngressLocations,
@@ -135,10 +135,8 @@ const buildCanaryWeightFields: SiblingRouteAdapter['write'] = (share) => {
  * wrote the total even for whole percentages.
  */
 const readCanaryIngressWeight: SiblingRouteAdapter['read'] = (object) => {
-  const [weight, total] = [
-    readNginxAnnotation(object, 'canary-weight') ?? '',
-    readNginxAnnotation(object, 'canary-weight-total'),
-  ];
+  const weight = readNginxAnnotation(object, 'canary-weight') ?? '';
+  const total = readNginxAnnotation(object, 'canary-weight-total');
   const hasSupportedAnnotations =
     isNginxAnnotationTrue(object, 'canary') && [null, '100', String(WEIGHT_TOTAL_FOR_TENTHS)].includes(total);
   if (!hasSupportedAnnotations || !/^\d{1,4}$/.test(weight)) return null;
@@ -177,8 +175,10 @@ const nginxIngressAdapter: SiblingRouteAdapter = {
   readsSiblings: true,
   findLocations: (object, _namespace, service) => findIngressLocations(object, service),
   backends: listIngressServiceNames,
-  routesToService: (object, { name }) =>
-    isIdleCanaryIngress(object) ? false : getDefaultBackendService(object) === name ? true : null,
+  routesToService: (object, { name }) => {
+    if (isIdleCanaryIngress(object)) return false;
+    return getDefaultBackendService(object) === name ? true : null;
+  },
   copy: (object, { service, canaryService }) => ({
     labels: buildLabelsForCopy(object),
     annotations: buildCanaryIngressAnnotations(object),
@@ -207,10 +207,8 @@ const listIngressPortsForService = (object: KubeObject, service: string): readon
  * controller.go, `mergeAlternativeBackends`; Traefik, pkg/provider/kubernetes/ingress-nginx/build.go).
  */
 const sharesNginxUpstream: NonNullable<TrafficRouter['sharesSplit']> = (object, otherIngress, { name }) => {
-  const [ports, otherPorts] = [
-    listIngressPortsForService(object, name),
-    listIngressPortsForService(otherIngress, name),
-  ];
+  const ports = listIngressPortsForService(object, name);
+  const otherPorts = listIngressPortsForService(otherIngress, name);
   // An Ingress that reaches the same pods through another Service has no ports here, and does not share the split.
   return (
     readIngressClass(object) === readIngressClass(otherIngress) &&
@@ -243,12 +241,11 @@ const describeUnsupportedIngress: NonNullable<TrafficRouter['describeOtherContro
       wayOut: hint.advice,
     };
   const name = readIngressClass(object);
-  return name === null
-    ? null
-    : {
-        whose: `has class ${truncateIngressText(name)}, which does not identify its controller`,
-        wayOut: `if the controller is ingress-nginx or supports its annotations, set \`route: nginx/${object.metadata.name}\``,
-      };
+  if (name === null) return null;
+  return {
+    whose: `has class ${truncateIngressText(name)}, which does not identify its controller`,
+    wayOut: `if the controller is ingress-nginx or supports its annotations, set \`route: nginx/${object.metadata.name}\``,
+  };
 };
 
 const nginxSiblingRouter = createSiblingRouter({

@@ -1,0 +1,194 @@
+// Checks how adding a canary would change the behaviour of an ingress-nginx upstream. Source paths refer to
+// ingress-nginx v1.15.1.
+import type { Finding } from '../../findings/finding.ts';
+import {
+  isNginxAnnotationTrue,
+  isNginxCanaryIngress,
+  readIngressClass,
+  readNginxAnnotation,
+} from '../../kube/objects/nginx-ingress.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import { toCanonicalJson } from '../../util/shape.ts';
+import { createRouteFinding } from '../base/findings.ts';
+import type { TargetWithServices, UserRoute } from '../base/sibling/adapter.ts';
+import {
+  formatHostAndPath,
+  listIngressPathsToService,
+  listNginxIngressPaths,
+  type NginxIngressPath,
+} from './ingress.ts';
+import { isServedByTraefik } from './version.ts';
+
+/**
+ * Lists all Ingresses that route to the Service. They share one upstream and its settings (controller.go,
+ * createUpstreams).
+ */
+const listIngressesForService = (
+  { object, siblings }: UserRoute,
+  { service }: TargetWithServices,
+): readonly KubeObject[] => [
+  object,
+  ...siblings.filter(
+    (ingress) => !isNginxCanaryIngress(ingress) && listIngressPathsToService(ingress, service).length > 0,
+  ),
+];
+
+/**
+ * Ingress-nginx orders Ingresses oldest first, and those of the same age by name in reverse (store/store.go,
+ * sortIngressSlice).
+ */
+const hasIngressPrecedence = (ingress: KubeObject, otherIngress: KubeObject): boolean => {
+  const createdAt = ingress.metadata.creationTimestamp ?? '';
+  const otherCreatedAt = otherIngress.metadata.creationTimestamp ?? '';
+  return createdAt === otherCreatedAt ? ingress.metadata.name > otherIngress.metadata.name : createdAt < otherCreatedAt;
+};
+
+const formatAnnotationOwnerClause = ({ object }: UserRoute, ingress: KubeObject): string =>
+  ingress === object ? '' : ` of Ingress ${ingress.metadata.name}, which also routes to the Service,`;
+
+/**
+ * Cookie affinity on one Ingress applies to all Ingresses for the same Service (controller.go, getBackendServers).
+ * Traefik also pins the version with a cookie, but ignores it for a version at weight 0 (3.7.9, translator.go, wrr.go).
+ */
+const checkCookieAffinity = (userRoute: UserRoute, ingresses: readonly KubeObject[]): readonly Finding[] => {
+  const stickyIngress = ingresses.find((ingress) => readNginxAnnotation(ingress, 'affinity') === 'cookie');
+  if (stickyIngress === undefined) return [];
+  const subjectClause =
+    stickyIngress === userRoute.object
+      ? ' has'
+      : `: Ingress ${stickyIngress.metadata.name}, which also routes to the Service, has`;
+  const consequence = isServedByTraefik(userRoute.object)
+    ? 'Clients that accept cookies stay on the version that served their first request'
+    : 'Users who already have a cookie stay on stable at any weight, until promotion';
+  return [
+    createRouteFinding(
+      'route-version-affinity',
+      userRoute,
+      `${subjectClause} cookie affinity. ${consequence}`,
+      "Expect the canary's traffic share to be lower than its weight.",
+    ),
+  ];
+};
+
+/**
+ * The oldest Ingress decides how the upstream hashes, and cookie affinity takes precedence (lua/balancer.lua,
+ * get_implementation). An upstream that hashes by subsets ignores canaries and weights that are set after its creation
+ * (lua/balancer/chashsubset.lua, sync).
+ */
+const checkUpstreamHashing = (userRoute: UserRoute, ingresses: readonly KubeObject[]): readonly Finding[] => {
+  const oldestIngress = ingresses.reduce((oldest, ingress) =>
+    hasIngressPrecedence(ingress, oldest) ? ingress : oldest,
+  );
+  const isSticky = ingresses.some((ingress) => readNginxAnnotation(ingress, 'affinity') === 'cookie');
+  if (isSticky || (readNginxAnnotation(oldestIngress, 'upstream-hash-by') ?? '') === '') return [];
+  if (!isNginxAnnotationTrue(oldestIngress, 'upstream-hash-by-subset') || isServedByTraefik(userRoute.object))
+    return [
+      createRouteFinding(
+        'route-pod-affinity',
+        userRoute,
+        `: the annotation upstream-hash-by${formatAnnotationOwnerClause(userRoute, oldestIngress)} pins a client to a stable pod, but some of each client's requests will go to the canary`,
+        'If pods hold session state, set `nginx.ingress.kubernetes.io/affinity: cookie` before the rollout.',
+      ),
+    ];
+  return [
+    createRouteFinding(
+      'nginx-hash-by-subset',
+      userRoute,
+      `: the annotation upstream-hash-by-subset${formatAnnotationOwnerClause(userRoute, oldestIngress)} makes nginx ignore the canary until its next reload`,
+      'Remove it for the rollout. With only upstream-hash-by, weights take effect immediately.',
+      { allow: 'hash-by-subset' },
+    ),
+  ];
+};
+
+/**
+ * Requests for custom error pages are split too, because their upstream is a copy of stable's, including its canary
+ * (controller.go, getBackendServers: custom-default-backend).
+ */
+const checkCustomErrorPages = (userRoute: UserRoute, ingresses: readonly KubeObject[]): readonly Finding[] => {
+  const errorPageIngress = ingresses.find((ingress) =>
+    ['custom-http-errors', 'default-backend'].every((key) => readNginxAnnotation(ingress, key) !== null),
+  );
+  if (errorPageIngress === undefined || isServedByTraefik(userRoute.object)) return [];
+  return [
+    createRouteFinding(
+      'nginx-error-pages',
+      userRoute,
+      `: the annotation default-backend${formatAnnotationOwnerClause(userRoute, errorPageIngress)} serves error pages, and those requests are split too. The canary would answer its share with its page for /`,
+      "Remove the annotation default-backend for the rollout. The controller's default backend then serves error pages.",
+    ),
+  ];
+};
+
+/**
+ * `$service_name` holds stable's name even in requests to the canary (nginx.tmpl). Istio and Linkerd's ingress mode
+ * route by that name if a header carries it.
+ */
+const checkMeshDestinationHeaders = (
+  userRoute: UserRoute,
+  { namespace, service }: TargetWithServices,
+): readonly Finding[] => {
+  const host = readNginxAnnotation(userRoute.object, 'upstream-vhost') ?? '';
+  const hostNamesService = host.includes('$service_name') || host.startsWith(`${service}.${namespace}`);
+  const hasLinkerdOverride = (readNginxAnnotation(userRoute.object, 'configuration-snippet') ?? '').includes(
+    'l5d-dst-override',
+  );
+  if (!hostNamesService && !hasLinkerdOverride) return [];
+  return [
+    createRouteFinding(
+      'mesh-destination-header',
+      userRoute,
+      `: an annotation adds the name of Service ${service} to each request. If a mesh proxy routes by it, the canary gets no traffic`,
+      "In a mesh, set `route` to the mesh's route instead of the Ingress (docs/routers/README.md).",
+    ),
+  ];
+};
+
+const toHostPathTypeKey = ({ host, path, fields }: NginxIngressPath): string =>
+  toCanonicalJson([host, path === '' ? '/' : path, fields.pathType ?? null]);
+
+/**
+ * If two Ingresses have the same path, the older one wins and the canary attaches to its Service (controller.go,
+ * mergeAlternativeBackends). The admission webhook, if installed, rejects such a pair.
+ */
+const checkOlderIngressConflicts = (userRoute: UserRoute, { service }: TargetWithServices): readonly Finding[] => {
+  const { object, siblings } = userRoute;
+  const stablePathKeys = new Set(listIngressPathsToService(object, service).map(toHostPathTypeKey));
+  const olderIngresses = siblings.filter(
+    (ingress) =>
+      !isNginxCanaryIngress(ingress) &&
+      readIngressClass(ingress) === readIngressClass(object) &&
+      hasIngressPrecedence(ingress, object),
+  );
+  const findings: Finding[] = [];
+  for (const otherIngress of olderIngresses) {
+    const conflictingPath = listNginxIngressPaths(otherIngress).find(
+      (path) => path.service !== null && path.service !== service && stablePathKeys.has(toHostPathTypeKey(path)),
+    );
+    if (conflictingPath === undefined) continue;
+    findings.push(
+      createRouteFinding(
+        'nginx-path-conflict',
+        userRoute,
+        `: the older Ingress ${otherIngress.metadata.name} routes ${formatHostAndPath(conflictingPath)} to Service ${conflictingPath.service}. The canary would get that Service's requests`,
+        'Remove the path from one of the two Ingresses.',
+      ),
+    );
+  }
+  return findings;
+};
+
+/**
+ * Checks for side effects of a canary Ingress on stable's traffic, and for settings that would keep the canary from
+ * getting its share.
+ */
+export const checkCanarySideEffects = (userRoute: UserRoute, target: TargetWithServices): readonly Finding[] => {
+  const ingresses = listIngressesForService(userRoute, target);
+  return [
+    ...checkOlderIngressConflicts(userRoute, target),
+    ...checkCookieAffinity(userRoute, ingresses),
+    ...checkUpstreamHashing(userRoute, ingresses),
+    ...checkCustomErrorPages(userRoute, ingresses),
+    ...checkMeshDestinationHeaders(userRoute, target),
+  ];
+};
