@@ -1,12 +1,7 @@
 import type { Finding } from '../findings/finding.ts';
 import { asBuiltInKind } from '../kube/objects/built-in.ts';
-import { buildFencingTokenPath, type FencingToken } from '../kube/objects/fencing-tokens.ts';
-import {
-  buildAddOperation,
-  buildJsonPatchRequest,
-  buildTestOperation,
-  type PatchOperation,
-} from '../kube/objects/json-patch.ts';
+import type { FencingToken } from '../kube/objects/fencing-tokens.ts';
+import { buildAddOperation, buildJsonPatchRequest, buildTestOperation } from '../kube/objects/json-patch.ts';
 import {
   createListRef,
   createObjectRef,
@@ -21,17 +16,19 @@ import {
   type ObjectRef,
   SERVICE,
   toCacheKey,
+  type WriteRequest,
 } from '../kube/objects/objects.ts';
 import { isExistingCanaryUnchanged } from '../kube/objects/pair.ts';
 import type { Target } from '../model/plan.ts';
 import { computePodShare, countCanaryPodsForWeight } from '../model/pod-share.ts';
-import { type Traffic, toWeightOnlyTraffic, type Verification } from '../model/traffic.ts';
+import { toWeightOnlyTraffic, type Verification } from '../model/traffic.ts';
 import { getWorkloadKind } from '../model/workload-kind.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import { formatWeight } from '../util/format.ts';
 import { asCount, asRecord } from '../util/shape.ts';
 import { type BasisPoints, type Json, ok, problem } from '../util/units.ts';
 import { createRouteFinding } from './base/findings.ts';
+import { buildFencingTokenTest } from './base/patches.ts';
 
 const buildStableDeploymentRef = (target: Target): ObjectRef =>
   createObjectRef(DEPLOYMENT, target.namespace, target.deployment);
@@ -97,37 +94,26 @@ const computePlannedCanaryShare = (
 const readCurrentReplicaShare: TrafficRouter['current'] = (cache, target, original) => {
   const stableReplicas = readDeploymentReplicas(getCachedObject(cache, buildStableDeploymentRef(target)));
   if (stableReplicas === null) return problem(`${formatObjectRef(buildStableDeploymentRef(target))} does not exist`);
-  return ok(
-    toWeightOnlyTraffic(
-      computePlannedCanaryShare(
-        countDesiredCanaryPods(target, getCachedObject(cache, buildCanaryDeploymentRef(target))),
-        stableReplicas,
-        original,
-      ),
-    ),
-  );
+  const canaryReplicas = countDesiredCanaryPods(target, getCachedObject(cache, buildCanaryDeploymentRef(target)));
+  return ok(toWeightOnlyTraffic(computePlannedCanaryShare(canaryReplicas, stableReplicas, original)));
 };
 
-const describeUnsupportedTraffic = ({ cohort, mirror }: Traffic): string | null =>
-  cohort === null && mirror === 0
-    ? null
-    : '`route: replicas` does not support header routing, cookie routing or mirroring';
-
-const buildScaleCanaryOperations = (
+const buildScaleCanaryPatch = (
   canary: KubeObject,
   target: Target,
   replicas: number,
   token: FencingToken,
-): readonly PatchOperation[] => [
-  buildTestOperation(buildFencingTokenPath('Deployment', token), token.value),
-  ...(canary.metadata.uid === undefined ? [] : [buildTestOperation('/metadata/uid', canary.metadata.uid)]),
-  buildTestOperation('/metadata/name', target.canaryDeployment),
-  buildAddOperation('/spec/replicas', replicas),
-];
+): WriteRequest => {
+  const ref = buildCanaryDeploymentRef(target);
+  const tests = [buildFencingTokenTest(ref, token)];
+  if (canary.metadata.uid !== undefined) tests.push(buildTestOperation('/metadata/uid', canary.metadata.uid));
+  tests.push(buildTestOperation('/metadata/name', target.canaryDeployment));
+  return buildJsonPatchRequest(ref, [...tests, buildAddOperation('/spec/replicas', replicas)]);
+};
 
 const planCanaryReplicas: TrafficRouter['plan'] = (cache, target, desiredTraffic, guard, original) => {
-  const unsupportedReason = describeUnsupportedTraffic(desiredTraffic);
-  if (unsupportedReason !== null) return problem(unsupportedReason);
+  if (desiredTraffic.cohort !== null || desiredTraffic.mirror !== 0)
+    return problem('`route: replicas` does not support header routing, cookie routing or mirroring');
   const stableReplicas = computeBaselineReplicas(cache, target, original);
   if (stableReplicas === 0)
     return problem(`${formatObjectRef(buildStableDeploymentRef(target))} has no replicas to share traffic with`);
@@ -139,14 +125,8 @@ const planCanaryReplicas: TrafficRouter['plan'] = (cache, target, desiredTraffic
   const canary = getCachedObject(cache, buildCanaryDeploymentRef(target));
   if (canary === null)
     return replicas === 0 ? ok([]) : problem(`${formatObjectRef(buildCanaryDeploymentRef(target))} does not exist`);
-  return countDesiredCanaryPods(target, canary) === replicas
-    ? ok([])
-    : ok([
-        buildJsonPatchRequest(
-          buildCanaryDeploymentRef(target),
-          buildScaleCanaryOperations(canary, target, replicas, guard.holder),
-        ),
-      ]);
+  if (countDesiredCanaryPods(target, canary) === replicas) return ok([]);
+  return ok([buildScaleCanaryPatch(canary, target, replicas, guard.holder)]);
 };
 
 /** Returns the name prefix of a Deployment's pods. The API server truncates `generateName` to 58 characters. */
@@ -160,7 +140,8 @@ export const countReadyEndpointPods = (
   slices: readonly KubeObject[],
   target: Target,
 ): { readonly canary: number; readonly others: number } => {
-  const [canaryPrefix, stablePrefix] = [toPodNamePrefix(target.canaryDeployment), toPodNamePrefix(target.deployment)];
+  const canaryPrefix = toPodNamePrefix(target.canaryDeployment);
+  const stablePrefix = toPodNamePrefix(target.deployment);
   // An existing canary Deployment may be named `checkout` while stable is `checkout-primary`, so the longer prefix
   // decides.
   const isStablePod = (pod: string): boolean =>
@@ -175,35 +156,10 @@ export const countReadyEndpointPods = (
   return { canary: canaryCount, others: pods.length - canaryCount };
 };
 
-const verifyCanaryPodsReady = (
-  cache: ObjectCache,
-  target: Target,
-  canary: KubeObject | null,
-  desiredReplicas: number,
-): Verification => {
-  const createPendingVerification = (waitingFor: string): Verification => ({ kind: 'pending', waitingFor });
-  const status = canary === null ? undefined : asBuiltInKind('Deployment', canary).status;
-  if (canary !== null && (status?.observedGeneration ?? 0) < (canary.metadata.generation ?? 0))
-    return createPendingVerification(
-      `the Deployment controller to observe the update of ${formatObjectRef(buildCanaryDeploymentRef(target))}`,
-    );
-  const readyReplicas = status?.readyReplicas ?? 0;
-  if (readyReplicas !== desiredReplicas)
-    return createPendingVerification(`${desiredReplicas} ready canary pods (currently ${readyReplicas})`);
-  const slicesRef = buildEndpointSlicesRef(target);
-  // If the poll did not read the EndpointSlices, only the Deployment's status confirms the change.
-  if (slicesRef !== null && !cache.lists.has(toCacheKey(slicesRef))) return { kind: 'reached', rung: 'V1' };
-  const endpoints =
-    slicesRef === null ? desiredReplicas : countReadyEndpointPods(getCachedList(cache, slicesRef), target).canary;
-  return endpoints === desiredReplicas
-    ? { kind: 'reached', rung: 'V2' }
-    : createPendingVerification(
-        `${desiredReplicas} canary endpoints in Service ${target.service} (currently ${endpoints})`,
-      );
-};
-
 const verifyCanaryReplicas: TrafficRouter['verify'] = (cache, target, desiredTraffic, original) => {
-  const canary = getCachedObject(cache, buildCanaryDeploymentRef(target));
+  const createPendingVerification = (waitingFor: string): Verification => ({ kind: 'pending', waitingFor });
+  const canaryRef = buildCanaryDeploymentRef(target);
+  const canary = getCachedObject(cache, canaryRef);
   const desiredReplicas = countCanaryPodsForWeight(
     desiredTraffic.canary,
     computeBaselineReplicas(cache, target, original),
@@ -211,12 +167,30 @@ const verifyCanaryReplicas: TrafficRouter['verify'] = (cache, target, desiredTra
   const replicas = countDesiredCanaryPods(target, canary);
   if (desiredReplicas === 0 && canary !== null && isExistingCanaryUnchanged(target, canary))
     return { kind: 'reached', rung: 'V2' };
-  return desiredReplicas === null || replicas !== desiredReplicas
-    ? {
-        kind: 'pending',
-        waitingFor: `${formatObjectRef(buildCanaryDeploymentRef(target))} to have ${desiredReplicas} replicas (currently ${replicas})`,
-      }
-    : verifyCanaryPodsReady(cache, target, canary, desiredReplicas);
+  if (replicas !== desiredReplicas)
+    return createPendingVerification(
+      `${formatObjectRef(canaryRef)} to have ${desiredReplicas} replicas (currently ${replicas})`,
+    );
+
+  const status = canary === null ? undefined : asBuiltInKind('Deployment', canary).status;
+  if (canary !== null && (status?.observedGeneration ?? 0) < (canary.metadata.generation ?? 0))
+    return createPendingVerification(
+      `the Deployment controller to observe the update of ${formatObjectRef(canaryRef)}`,
+    );
+  const readyReplicas = status?.readyReplicas ?? 0;
+  if (readyReplicas !== desiredReplicas)
+    return createPendingVerification(`${desiredReplicas} ready canary pods (currently ${readyReplicas})`);
+
+  const slicesRef = buildEndpointSlicesRef(target);
+  if (slicesRef === null) return { kind: 'reached', rung: 'V2' };
+  // If the poll did not read the EndpointSlices, only the Deployment's status confirms the change.
+  if (!cache.lists.has(toCacheKey(slicesRef))) return { kind: 'reached', rung: 'V1' };
+  const endpoints = countReadyEndpointPods(getCachedList(cache, slicesRef), target).canary;
+  if (endpoints !== desiredReplicas)
+    return createPendingVerification(
+      `${desiredReplicas} canary endpoints in Service ${target.service} (currently ${endpoints})`,
+    );
+  return { kind: 'reached', rung: 'V2' };
 };
 
 /** Warns about Service settings that make the canary's share of traffic differ from its share of pods. */
@@ -232,29 +206,27 @@ const checkServiceRoutingSettings = (cache: ObjectCache, target: Target): readon
       " uses topology-aware routing, so the canary's traffic share depends on where its pods run",
       `Remove \`${field}\` for the rollout, or use a router that splits by weight.`,
     );
-  return [
-    ...(spec.sessionAffinity === 'ClientIP'
-      ? [
-          createRouteFinding(
-            'route-version-affinity',
-            { ref },
-            ' has sessionAffinity ClientIP, so clients stay on the version that served them first',
-          ),
-        ]
-      : []),
-    ...(spec.internalTrafficPolicy === 'Local' ? [buildTopologyFinding('internalTrafficPolicy: Local')] : []),
-    ...(typeof spec.trafficDistribution === 'string' ? [buildTopologyFinding('trafficDistribution')] : []),
-    ...(spec.publishNotReadyAddresses === true && spec.clusterIP !== 'None'
-      ? [
-          createRouteFinding(
-            'replicas-not-ready-addresses',
-            { ref },
-            ' has publishNotReadyAddresses, so canary pods get traffic even when they are not ready',
-            'Remove the field from this Service, and use a headless Service for peer discovery.',
-          ),
-        ]
-      : []),
-  ];
+  const findings: Finding[] = [];
+  if (spec.sessionAffinity === 'ClientIP')
+    findings.push(
+      createRouteFinding(
+        'route-version-affinity',
+        { ref },
+        ' has sessionAffinity ClientIP, so clients stay on the version that served them first',
+      ),
+    );
+  if (spec.internalTrafficPolicy === 'Local') findings.push(buildTopologyFinding('internalTrafficPolicy: Local'));
+  if (typeof spec.trafficDistribution === 'string') findings.push(buildTopologyFinding('trafficDistribution'));
+  if (spec.publishNotReadyAddresses === true && spec.clusterIP !== 'None')
+    findings.push(
+      createRouteFinding(
+        'replicas-not-ready-addresses',
+        { ref },
+        ' has publishNotReadyAddresses, so canary pods get traffic even when they are not ready',
+        'Remove the field from this Service, and use a headless Service for peer discovery.',
+      ),
+    );
+  return findings;
 };
 
 const checkReplicaSplit: TrafficRouter['check'] = (cache, target) => {
@@ -322,34 +294,20 @@ export const replicasRouter: TrafficRouter = {
   plan: planCanaryReplicas,
   planRollback: (cache, target, guard) => {
     const canary = getCachedObject(cache, buildCanaryDeploymentRef(target));
-    return countDesiredCanaryPods(target, canary) === 0 || canary === null
-      ? []
-      : [
-          buildJsonPatchRequest(
-            buildCanaryDeploymentRef(target),
-            buildScaleCanaryOperations(canary, target, 0, guard.wayBack),
-          ),
-        ];
+    if (canary === null || countDesiredCanaryPods(target, canary) === 0) return [];
+    return [buildScaleCanaryPatch(canary, target, 0, guard.wayBack)];
   },
   planDeferredRollback: (cache, target, guard) => {
     const canary = getCachedObject(cache, buildCanaryDeploymentRef(target));
-    return canary === null
-      ? []
-      : [
-          buildJsonPatchRequest(
-            buildCanaryDeploymentRef(target),
-            buildScaleCanaryOperations(canary, target, 0, guard.wayBack),
-          ),
-        ];
+    return canary === null ? [] : [buildScaleCanaryPatch(canary, target, 0, guard.wayBack)];
   },
   restore: () => [],
   verify: verifyCanaryReplicas,
-  fields: (_cache, target) => ({
-    [toCacheKey(buildCanaryDeploymentRef(target))]: [
-      'spec.replicas',
-      // The user's existing canary Deployment gets the new image in the same patch that takes its old pods out of the
-      // Service.
-      ...(getWorkloadKind(target).canary !== 'borrowed' ? [] : ['spec.template.spec.containers[].image']),
-    ],
-  }),
+  fields: (_cache, target) => {
+    const fields = ['spec.replicas'];
+    // The user's existing canary Deployment gets the new image in the same patch that takes its old pods out of the
+    // Service.
+    if (getWorkloadKind(target).canary === 'borrowed') fields.push('spec.template.spec.containers[].image');
+    return { [toCacheKey(buildCanaryDeploymentRef(target))]: fields };
+  },
 };

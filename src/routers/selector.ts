@@ -52,7 +52,8 @@ const readServiceSelector = (cache: ObjectCache, target: Target): Labels | null 
 
 /** Lists the label keys in which stable's and the canary's selectors differ. No other selector key is ever written. */
 const listDifferingSelectorKeys = (target: Target): readonly string[] => {
-  const [stable, canary] = [getVersionSelector(target, 'stable'), getVersionSelector(target, 'canary')];
+  const stable = getVersionSelector(target, 'stable');
+  const canary = getVersionSelector(target, 'canary');
   return Object.keys({ ...stable, ...canary }).filter((key) => stable[key] !== canary[key]);
 };
 
@@ -62,24 +63,25 @@ const listDifferingSelectorKeys = (target: Target): readonly string[] => {
  */
 const buildSelectorSwitchOperations = (target: Target, version: VersionRole): readonly PatchOperation[] =>
   listDifferingSelectorKeys(target).flatMap((key) => {
-    const [path, value] = [`/spec/selector/${escapePointerSegment(key)}`, getVersionSelector(target, version)[key]];
+    const path = `/spec/selector/${escapePointerSegment(key)}`;
+    const value = getVersionSelector(target, version)[key];
     return value === undefined
       ? [buildAddOperation(path, ''), buildRemoveOperation(path)]
       : [buildAddOperation(path, value)];
   });
 
 const readSelectedVersion = (cache: ObjectCache, target: Target): Result<VersionRole, string> => {
-  const [ref, currentSelector] = [buildServiceRef(target), readServiceSelector(cache, target)];
+  const ref = buildServiceRef(target);
+  const currentSelector = readServiceSelector(cache, target);
   if (getCachedObject(cache, ref) === null) return problem(`${formatObjectRef(ref)} does not exist`);
   if (currentSelector === null) return problem(`${formatObjectRef(ref)} has no selector`);
   if (toCanonicalJson(currentSelector) === toCanonicalJson(getVersionSelector(target, 'canary'))) return ok('canary');
   // Only the keys that differ between the versions are compared, so that an outside edit to another key does not block
   // a rollback.
-  return listDifferingSelectorKeys(target).every(
-    (key) => currentSelector[key] === getVersionSelector(target, 'stable')[key],
-  )
-    ? ok('stable')
-    : problem(`the selector of ${formatObjectRef(ref)} is neither stable's nor the canary's`);
+  const stableSelector = getVersionSelector(target, 'stable');
+  if (listDifferingSelectorKeys(target).every((key) => currentSelector[key] === stableSelector[key]))
+    return ok('stable');
+  return problem(`the selector of ${formatObjectRef(ref)} is neither stable's nor the canary's`);
 };
 
 const planSelectorSwitch: TrafficRouter['plan'] = (cache, target, desiredTraffic, guard) => {
@@ -87,11 +89,9 @@ const planSelectorSwitch: TrafficRouter['plan'] = (cache, target, desiredTraffic
     return problem('`route: selector` does not support header routing, cookie routing or mirroring');
   if (desiredTraffic.canary !== 0 && desiredTraffic.canary !== ALL_TRAFFIC)
     return problem('`route: selector` only has weights 0 and 100');
-  const [ref, desiredVersion, selectedVersion] = [
-    buildServiceRef(target),
-    desiredTraffic.canary === 0 ? 'stable' : 'canary',
-    readSelectedVersion(cache, target),
-  ] as const;
+  const ref = buildServiceRef(target);
+  const desiredVersion = desiredTraffic.canary === 0 ? 'stable' : 'canary';
+  const selectedVersion = readSelectedVersion(cache, target);
   if (!selectedVersion.ok) return selectedVersion;
   if (selectedVersion.value === desiredVersion) return ok([]);
   const expectedSelector = getVersionSelector(target, selectedVersion.value);
@@ -127,19 +127,16 @@ const isSelectorSwitchedToCanary = (cache: ObjectCache, target: Target): boolean
 
 const verifySelectorSwitch: TrafficRouter['verify'] = (cache, target, desiredTraffic) => {
   const createPendingVerification = (waitingFor: string): Verification => ({ kind: 'pending', waitingFor });
-  const [desiredVersion, selectedVersion] = [
-    desiredTraffic.canary === 0 ? 'stable' : 'canary',
-    readSelectedVersion(cache, target),
-  ];
+  const desiredVersion = desiredTraffic.canary === 0 ? 'stable' : 'canary';
+  const selectedVersion = readSelectedVersion(cache, target);
   if (!selectedVersion.ok || selectedVersion.value !== desiredVersion)
     return createPendingVerification(`Service ${target.service} to select the ${desiredVersion} pods`);
   const { canary, others } = countReadyEndpointPods(getCachedList(cache, buildEndpointSlicesRef(target)), target);
   const isDone = desiredVersion === 'stable' ? canary === 0 : canary > 0 && others === 0;
-  return isDone
-    ? { kind: 'reached', rung: 'V1' }
-    : createPendingVerification(
-        `the endpoints of Service ${target.service} to switch (${canary} canary, ${others} stable)`,
-      );
+  if (isDone) return { kind: 'reached', rung: 'V1' };
+  return createPendingVerification(
+    `the endpoints of Service ${target.service} to switch (${canary} canary, ${others} stable)`,
+  );
 };
 
 /**
@@ -156,38 +153,30 @@ const POD_IP_TARGET_ANNOTATIONS: readonly (readonly [annotation: string, value: 
 /** Warns about Service settings that keep clients from following a selector switch immediately. */
 const checkDelayedSwitchSettings = (ref: ObjectRef, service: KubeObject): readonly Finding[] => {
   const spec = asBuiltInKind('Service', service).spec ?? {};
-  const buildDelayedSwitchFinding = (text: string, advice: string): Finding =>
-    createRouteFinding('selector-switch-delayed', { ref }, text, advice);
-  const localPolicies = (['externalTrafficPolicy', 'internalTrafficPolicy'] as const).filter(
-    (key) => spec[key] === 'Local',
-  );
-  const podIpAnnotations = POD_IP_TARGET_ANNOTATIONS.filter(([key, value]) =>
-    value.test(service.metadata.annotations?.[key] ?? ''),
-  );
-  return [
-    ...localPolicies.map((key) =>
-      buildDelayedSwitchFinding(
+  const findings: Finding[] = [];
+  const reportDelayedSwitch = (text: string, advice: string): void => {
+    findings.push(createRouteFinding('selector-switch-delayed', { ref }, text, advice));
+  };
+  for (const key of ['externalTrafficPolicy', 'internalTrafficPolicy'] as const) {
+    if (spec[key] === 'Local')
+      reportDelayedSwitch(
         ` has \`${key}: Local\`, so requests fail on nodes that have no pod of the selected version`,
         `Set \`${key}: Cluster\`, or use a router that splits by weight.`,
-      ),
-    ),
-    ...podIpAnnotations
-      .slice(0, 1)
-      .map(([key]) =>
-        buildDelayedSwitchFinding(
-          ` is behind a load balancer that sends to pod IPs (${key}). After a switch, requests can fail until the new targets pass their health checks`,
-          'Use node targets, or a router that splits by weight.',
-        ),
-      ),
-    ...(spec.clusterIP === 'None'
-      ? [
-          buildDelayedSwitchFinding(
-            ' is headless, so clients stay on their version until they resolve its name again',
-            "Set `drain` to at least the clients' DNS cache time.",
-          ),
-        ]
-      : []),
-  ];
+      );
+  }
+  const [podIpAnnotation] =
+    POD_IP_TARGET_ANNOTATIONS.find(([key, value]) => value.test(service.metadata.annotations?.[key] ?? '')) ?? [];
+  if (podIpAnnotation !== undefined)
+    reportDelayedSwitch(
+      ` is behind a load balancer that sends to pod IPs (${podIpAnnotation}). After a switch, requests can fail until the new targets pass their health checks`,
+      'Use node targets, or a router that splits by weight.',
+    );
+  if (spec.clusterIP === 'None')
+    reportDelayedSwitch(
+      ' is headless, so clients stay on their version until they resolve its name again',
+      "Set `drain` to at least the clients' DNS cache time.",
+    );
+  return findings;
 };
 
 const checkServiceSelector: TrafficRouter['check'] = (cache, target) => {
@@ -196,17 +185,18 @@ const checkServiceSelector: TrafficRouter['check'] = (cache, target) => {
   if (object === null) return [createRouteFinding('route-missing', { ref }, ' does not exist')];
   if (getServiceSelector(object) === null)
     return [createRouteFinding('route-unreadable', { ref }, ' has no spec.selector')];
-  const overlapFinding = createRouteFinding(
-    'selector-overlap',
-    { ref },
-    ' selects the pods of both versions, so its selector cannot switch between them',
-    "Add a label to its selector that only stable's pods have.",
-  );
-  return [
-    ...checkRouteMetadata({ ref, object }),
-    ...(listDifferingSelectorKeys(target).length === 0 ? [overlapFinding] : []),
-    ...checkDelayedSwitchSettings(ref, object),
-  ];
+  const findings = [...checkRouteMetadata({ ref, object })];
+  if (listDifferingSelectorKeys(target).length === 0)
+    findings.push(
+      createRouteFinding(
+        'selector-overlap',
+        { ref },
+        ' selects the pods of both versions, so its selector cannot switch between them',
+        "Add a label to its selector that only stable's pods have.",
+      ),
+    );
+  findings.push(...checkDelayedSwitchSettings(ref, object));
+  return findings;
 };
 
 /**
