@@ -98,9 +98,8 @@ export const toPreviewServiceNames = ({ metadata }: KubeObject, service: string,
 export const formatPublicAddress = (host: unknown, path: unknown): string | null => {
   const hostname = asString(host) ?? '';
   const pathPrefix = (asString(path) ?? '').replace(/[*].*$/s, '');
-  return hostname === '' || hostname.includes('*')
-    ? null
-    : `${hostname}${pathPrefix.startsWith('/') ? pathPrefix : '/'}`;
+  if (hostname === '' || hostname.includes('*')) return null;
+  return `${hostname}${pathPrefix.startsWith('/') ? pathPrefix : '/'}`;
 };
 
 /** Returns the first non-empty string among the named fields, or null if there is none. */
@@ -109,7 +108,8 @@ export const findFirstStringField = (fields: UnknownRecord, ...members: readonly
 
 const MATCH_ALL_PATHS = { type: 'PathPrefix', value: '/' };
 
-export const listRuleMatches = (rules: readonly UnknownRecord[]): readonly UnknownRecord[] =>
+/** Lists the matches of all rules. A rule without matches has one empty match, which selects every request. */
+export const listRuleMatches = (rules: readonly { readonly matches?: unknown }[]): readonly UnknownRecord[] =>
   rules.flatMap(({ matches }) => (asArray(matches).length === 0 ? [{}] : asArray(matches).map(asRecord)));
 
 const countMatchConditions = (match: UnknownRecord, list: 'headers' | 'queryParams'): number =>
