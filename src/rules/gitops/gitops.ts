@@ -1,6 +1,6 @@
 // Detects GitOps tools and operators that may revert the rollout's changes, and builds snippets that make them ignore
 // those fields.
-import { createFinding, type Finding } from '../../findings/finding.ts';
+
 import type { FieldPath } from '../../kube/objects/field-managers.ts';
 import { escapePointerSegment, splitJsonPointer } from '../../kube/objects/json-patch.ts';
 import {
@@ -20,12 +20,12 @@ import {
 } from '../../kube/objects/owner.ts';
 import type { Target } from '../../model/plan.ts';
 import { getWorkloadKind } from '../../model/workload-kind.ts';
-import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
 import { isStableUpdatedInPlace } from '../../rollout/machine/phases/in-place.ts';
 import { formatDuration } from '../../util/format.ts';
 import { asArray, asRecord, asString } from '../../util/shape.ts';
 import { getDeploymentRef } from '../../workloads/deployment/canary/version-objects.ts';
 import { toSanitizedLine } from '../../workloads/deployment/read/shape.ts';
+import { type CheckContext, defineRule, type ReportFinding } from '../define-rule.ts';
 
 /**
  * A segment of a router's field path, from which the GitOps ignore snippets are built. Its text comes from object names
@@ -50,16 +50,21 @@ const removeDuplicates = (texts: readonly string[]): readonly string[] => [...ne
  * Builds one jq path that matches the field in every rule, such as `.spec.rules[]?.backendRefs[]? | select(.name ==
  * "checkout") | .weight`.
  */
-const toJqPath = (field: string): string =>
-  tokenizeFieldPath(field).reduce((path, { kind, text }) => {
-    if (kind === 'entries') return `${path}[]?`;
-    if (kind === 'entry') {
+const toJqPath = (field: string): string => {
+  let path = '';
+  for (const { kind, text } of tokenizeFieldPath(field)) {
+    if (kind === 'entries') {
+      path += '[]?';
+    } else if (kind === 'entry') {
       const [member = '', value] = text.split('=');
       const [name, expected] = value === undefined ? ['name', member] : [member, value];
-      return `${path}[]? | select(.${name} == ${JSON.stringify(expected)})`;
+      path += `[]? | select(.${name} == ${JSON.stringify(expected)})`;
+    } else {
+      path += path.endsWith(')') ? ` | .${text}` : `.${text}`;
     }
-    return path.endsWith(')') ? `${path} | .${text}` : `${path}.${text}`;
-  }, '');
+  }
+  return path;
+};
 
 /** A JSON Pointer cannot select a list entry by name, so the pointer ends at the list that contains the entry. */
 const toJsonPointer = (field: string): string => {
@@ -105,10 +110,12 @@ const toUniqueJsonPointers = (fields: readonly string[]): readonly string[] =>
 
 const quoteYamlString = (text: string): string => `'${text.replaceAll("'", "''")}'`;
 
-const formatOwnerMetadataYaml = ({ name, namespace }: ManagingTool): readonly string[] => [
-  ...(name === null ? [] : ['metadata:', `  name: ${name}`]),
-  ...(name === null || namespace === null ? [] : [`  namespace: ${namespace}`]),
-];
+const formatOwnerMetadataYaml = ({ name, namespace }: ManagingTool): readonly string[] => {
+  if (name === null) return [];
+  const lines = ['metadata:', `  name: ${name}`];
+  if (namespace !== null) lines.push(`  namespace: ${namespace}`);
+  return lines;
+};
 
 /**
  * With RespectIgnoreDifferences, an Argo CD sync keeps a custom resource's whole list as it is in the cluster:
@@ -127,7 +134,7 @@ const buildArgoCdIgnoreSnippet = (
 ): readonly string[] => {
   const jqPaths = removeDuplicates(fields.filter((field) => !isJsonPointer(field)).map(toJqPath));
   const pointers = fields.filter(isJsonPointer);
-  return [
+  const lines = [
     'apiVersion: argoproj.io/v1alpha1',
     'kind: Application',
     ...formatOwnerMetadataYaml(owner),
@@ -137,26 +144,20 @@ const buildArgoCdIgnoreSnippet = (
     `      kind: ${ref.kind}`,
     `      name: ${ref.name}`,
     `      namespace: ${ref.namespace}`,
-    ...(jqPaths.length === 0
-      ? []
-      : ['      jqPathExpressions:', ...jqPaths.map((path) => `        - ${quoteYamlString(path)}`)]),
-    ...(pointers.length === 0
-      ? []
-      : ['      jsonPointers:', ...pointers.map((path) => `        - ${quoteYamlString(path)}`)]),
-    '  syncPolicy:',
-    '    syncOptions:',
-    '      - RespectIgnoreDifferences=true',
   ];
+  const formatListItem = (path: string): string => `        - ${quoteYamlString(path)}`;
+  if (jqPaths.length > 0) lines.push('      jqPathExpressions:', ...jqPaths.map(formatListItem));
+  if (pointers.length > 0) lines.push('      jsonPointers:', ...pointers.map(formatListItem));
+  lines.push('  syncPolicy:', '    syncOptions:', '      - RespectIgnoreDifferences=true');
+  return lines;
 };
 
-const formatFluxTargetYaml = (ref: ObjectRef, indent: string): readonly string[] =>
-  [
-    'target:',
-    ...(getApiGroup(ref) === '' ? [] : [`  group: ${getApiGroup(ref)}`]),
-    `  kind: ${ref.kind}`,
-    `  name: ${ref.name}`,
-    `  namespace: ${ref.namespace}`,
-  ].map((line) => `${indent}${line}`);
+const formatFluxTargetYaml = (ref: ObjectRef, indent: string): readonly string[] => {
+  const lines = ['target:'];
+  if (getApiGroup(ref) !== '') lines.push(`  group: ${getApiGroup(ref)}`);
+  lines.push(`  kind: ${ref.kind}`, `  name: ${ref.name}`, `  namespace: ${ref.namespace}`);
+  return lines.map((line) => `${indent}${line}`);
+};
 
 const KUSTOMIZATION_NOTE = [
   '# Needs kustomize-controller 1.9 or later. On older versions, annotate the object in git with',
@@ -227,14 +228,16 @@ const KEEL_UPDATE_POLICY = /^(all|major|minor|patch|force)$|^(glob|regexp):/;
  * A Keel policy is only a warning, because the Deployment does not show whether Keel is running or whether the next tag
  * matches the policy.
  */
-const checkKeelPolicy = (cache: ObjectCache, target: Target): readonly Finding[] => {
+const checkKeelPolicy = ({ cache, target }: CheckContext, report: ReportFinding): void => {
   const ref = getDeploymentRef(target, 'stable');
   const metadata = getCachedObject(cache, ref)?.metadata;
   const policy = metadata?.annotations?.[KEEL_POLICY_KEY] ?? metadata?.labels?.[KEEL_POLICY_KEY];
-  if (policy === undefined || !KEEL_UPDATE_POLICY.test(policy)) return [];
-  const message = `${formatObjectRef(ref)} has \`${KEEL_POLICY_KEY}: ${toSanitizedLine(policy)}\`. Keel may deploy an image to stable as soon as it is pushed, without canary steps, even after a rollback.`;
-  const advice = `Remove ${KEEL_POLICY_KEY} from the Deployment, so that only releases change the image.`;
-  return [createFinding('keel-policy', formatObjectRef(ref), message, advice)];
+  if (policy === undefined || !KEEL_UPDATE_POLICY.test(policy)) return;
+  report('keel-policy', {
+    where: formatObjectRef(ref),
+    message: `${formatObjectRef(ref)} has \`${KEEL_POLICY_KEY}: ${toSanitizedLine(policy)}\`. Keel may deploy an image to stable as soon as it is pushed, without canary steps, even after a rollback.`,
+    advice: `Remove ${KEEL_POLICY_KEY} from the Deployment, so that only releases change the image.`,
+  });
 };
 
 interface ImageTrigger {
@@ -274,17 +277,19 @@ const isTriggerForReleasedContainer = ({ field }: ImageTrigger, { images, templa
  * OpenShift's trigger controller restores the image stream's image whenever the Deployment changes, which immediately
  * undoes `kubectl set image` or a promotion: https://github.com/openshift/origin/issues/25662
  */
-const checkOpenShiftImageTriggers = (cache: ObjectCache, target: Target): readonly Finding[] => {
+const checkOpenShiftImageTriggers = ({ cache, target }: CheckContext, report: ReportFinding): void => {
   const ref = getDeploymentRef(target, 'stable');
-  const text = getCachedObject(cache, ref)?.metadata.annotations?.[IMAGE_TRIGGERS_ANNOTATION];
-  const trigger =
-    text === undefined
-      ? undefined
-      : parseActiveImageTriggers(text).find((candidate) => isTriggerForReleasedContainer(candidate, target));
-  if (trigger === undefined) return [];
-  const message = `${formatObjectRef(ref)} has an OpenShift image trigger, which reverts any promoted image to ImageStreamTag ${toSanitizedLine(trigger.stream)}.`;
-  const advice = `Disable the trigger: \`oc -n ${target.namespace} set triggers deployment/${target.deployment} --manual\``;
-  return [createFinding('openshift-image-trigger', formatObjectRef(ref), message, advice)];
+  const annotation = getCachedObject(cache, ref)?.metadata.annotations?.[IMAGE_TRIGGERS_ANNOTATION];
+  if (annotation === undefined) return;
+  const trigger = parseActiveImageTriggers(annotation).find((candidate) =>
+    isTriggerForReleasedContainer(candidate, target),
+  );
+  if (trigger === undefined) return;
+  report('openshift-image-trigger', {
+    where: formatObjectRef(ref),
+    message: `${formatObjectRef(ref)} has an OpenShift image trigger, which reverts any promoted image to ImageStreamTag ${toSanitizedLine(trigger.stream)}.`,
+    advice: `Disable the trigger: \`oc -n ${target.namespace} set triggers deployment/${target.deployment} --manual\``,
+  });
 };
 
 const POD_TEMPLATE_PATH: FieldPath = ['f:spec', 'f:template'];
@@ -292,16 +297,20 @@ const POD_TEMPLATE_PATH: FieldPath = ['f:spec', 'f:template'];
 /**
  * Lists the `managedFields` paths that promotion writes on stable: each container's image, or the whole pod template.
  */
-const listPromotedFieldPaths = ({ images, template }: Target): readonly FieldPath[] =>
-  template !== null
-    ? [POD_TEMPLATE_PATH]
-    : images.map(({ container }) => [
-        ...POD_TEMPLATE_PATH,
-        'f:spec',
-        'f:containers',
-        `k:${JSON.stringify({ name: container })}`,
-        'f:image',
-      ]);
+const listPromotedFieldPaths = ({ images, template }: Target): readonly FieldPath[] => {
+  if (template !== null) return [POD_TEMPLATE_PATH];
+  return images.map(({ container }) => [
+    ...POD_TEMPLATE_PATH,
+    'f:spec',
+    'f:containers',
+    `k:${JSON.stringify({ name: container })}`,
+    'f:image',
+  ]);
+};
+
+/** Returns the released workload if it is also the route, as a Knative Service is. Returns undefined for a Deployment. */
+const findSelfRoutingWorkloadRef = (target: Target): ObjectRef | undefined =>
+  getWorkloadKind(target).updatesStable ? undefined : target.routes[0];
 
 const findFieldOwner = (cache: ObjectCache, ref: ObjectRef, paths: readonly FieldPath[]): ManagingTool | null => {
   const object = getCachedObject(cache, ref);
@@ -328,13 +337,14 @@ const FLUX_V1_ANNOTATIONS = ['fluxcd.io/sync-checksum', 'flux.weave.works/antece
  * Flux 1 re-applies every object from git at each sync, unless it has `fluxcd.io/ignore` (github.com/fluxcd/flux,
  * pkg/cluster/kubernetes/sync.go). This is only a warning, because the annotation remains after Flux 1 is uninstalled.
  */
-const checkFluxV1Ownership = (cache: ObjectCache, ref: ObjectRef): readonly Finding[] => {
+const checkFluxV1Ownership = ({ cache }: CheckContext, report: ReportFinding, ref: ObjectRef): void => {
   const annotations = getCachedObject(cache, ref)?.metadata.annotations ?? {};
   const annotation = FLUX_V1_ANNOTATIONS.find((key) => annotations[key] !== undefined);
-  if (annotation === undefined || annotations['fluxcd.io/ignore'] === 'true') return [];
+  if (annotation === undefined || annotations['fluxcd.io/ignore'] === 'true') return;
+  const where = formatObjectRef(ref);
   const text = 'Flux 1 applied this object. If Flux 1 is still running, its next sync restores the old version.';
   const advice = `Set \`until: promotion\`, and commit the version to git once the canary has passed (docs/guides/gitops.md). If Flux 1 is no longer running, remove the annotation ${annotation}.`;
-  return [createFinding('flux-v1-managed', formatObjectRef(ref), `${formatObjectRef(ref)}: ${text}`, advice)];
+  report('flux-v1-managed', { where, message: `${where}: ${text}`, advice });
 };
 
 type OwnerReference = NonNullable<KubeObject['metadata']['ownerReferences']>[number];
@@ -345,88 +355,67 @@ const PASSIVE_OWNER_GROUPS = ['', 'rbac.authorization.k8s.io', 'app.k8s.io'];
 const isGarbageCollectionOnlyOwner = (owner: OwnerReference): boolean =>
   PASSIVE_OWNER_GROUPS.includes(getApiGroup(owner));
 
-const buildOwnerReferenceFinding = (
-  ref: ObjectRef,
-  owner: OwnerReference,
-  effect: string,
-  rejectionAdvice: string | null,
-): Finding => {
-  const where = formatObjectRef(ref);
-  const name = toSanitizedLine(`${owner.kind} ${owner.name} (${owner.apiVersion})`);
-  const message = `${where} is owned by ${name}. If an operator reconciles it, ${effect}.`;
-  return rejectionAdvice === null || isGarbageCollectionOnlyOwner(owner)
-    ? createFinding('owner-reference', where, message, null, { severity: 'warning' })
-    : createFinding('owner-reference', where, message, rejectionAdvice, { allow: 'drift' });
-};
-
 /**
  * Reports owner references without `controller: true`, which operators often omit. Such an owner may exist only for
  * garbage collection, so `allow` can override the error. Owners with `controller: true` are rejected before the cluster
  * checks run.
  */
-const checkOwnerReferences = ({ spec, target }: RuleContext, cache: ObjectCache): readonly Finding[] => {
-  const checkObject = (ref: ObjectRef, effect: string, rejectionAdvice: string | null): readonly Finding[] =>
-    (getCachedObject(cache, ref)?.metadata.ownerReferences ?? [])
-      .filter(({ controller }) => controller !== true)
-      .map((owner) => buildOwnerReferenceFinding(ref, owner, effect, rejectionAdvice));
-  const [workloadRef] = getWorkloadKind(target).updatesStable ? [] : target.routes;
-  const advice =
-    workloadRef === undefined
-      ? 'Set `until: promotion`, and update the owner in a step that runs when the canary has passed (docs/guides/gitops.md).'
-      : 'Release through the owning resource.';
-  const stableFindings =
-    spec.conduct.until?.kind === 'promotion'
-      ? []
-      : checkObject(workloadRef ?? getDeploymentRef(target, 'stable'), 'it will undo the promotion', advice);
-  const canaryFindings =
-    getWorkloadKind(target).canary !== 'borrowed'
-      ? []
-      : checkObject(
-          getDeploymentRef(target, 'canary'),
-          'it may reset the image and replicas while the canary has traffic',
-          'Use a Deployment without an owner, or remove `canary-deployment`.',
-        );
-  const routes = workloadRef === undefined ? target.routes : [];
-  return [
-    ...stableFindings,
-    ...canaryFindings,
-    ...routes.flatMap((ref) => checkObject(ref, 'it may reset the weights', null)),
-  ];
+const checkOwnerReferences = ({ cache, spec, target }: CheckContext, report: ReportFinding): void => {
+  // An object without `rejectionAdvice` only gets a warning.
+  const checkOwnersOf = (ref: ObjectRef, effect: string, rejectionAdvice: string | null): void => {
+    const where = formatObjectRef(ref);
+    for (const owner of getCachedObject(cache, ref)?.metadata.ownerReferences ?? []) {
+      if (owner.controller === true) continue;
+      const name = toSanitizedLine(`${owner.kind} ${owner.name} (${owner.apiVersion})`);
+      const message = `${where} is owned by ${name}. If an operator reconciles it, ${effect}.`;
+      if (rejectionAdvice === null || isGarbageCollectionOnlyOwner(owner))
+        report('owner-reference', { where, message, severity: 'warning' });
+      else report('owner-reference', { where, message, advice: rejectionAdvice, allow: 'drift' });
+    }
+  };
+
+  const workloadRef = findSelfRoutingWorkloadRef(target);
+  if (spec.conduct.until?.kind !== 'promotion') {
+    const advice =
+      workloadRef === undefined
+        ? 'Set `until: promotion`, and update the owner in a step that runs when the canary has passed (docs/guides/gitops.md).'
+        : 'Release through the owning resource.';
+    checkOwnersOf(workloadRef ?? getDeploymentRef(target, 'stable'), 'it will undo the promotion', advice);
+  }
+  if (getWorkloadKind(target).canary === 'borrowed')
+    checkOwnersOf(
+      getDeploymentRef(target, 'canary'),
+      'it may reset the image and replicas while the canary has traffic',
+      'Use a Deployment without an owner, or remove `canary-deployment`.',
+    );
+  if (workloadRef === undefined) {
+    for (const ref of target.routes) checkOwnersOf(ref, 'it may reset the weights', null);
+  }
 };
 
-const checkStableOwnership = ({ spec, target, plan }: RuleContext, cache: ObjectCache): readonly Finding[] => {
-  const [workloadRef] = getWorkloadKind(target).updatesStable ? [] : target.routes;
+const checkStableOwnership = (context: CheckContext, report: ReportFinding): void => {
+  const { cache, spec, target, plan } = context;
+  const workloadRef = findSelfRoutingWorkloadRef(target);
   const ref = workloadRef ?? getDeploymentRef(target, 'stable');
+  const where = formatObjectRef(ref);
   const owner = findFieldOwner(cache, ref, listPromotedFieldPaths(target));
-  if (owner === null) return spec.conduct.until?.kind === 'promotion' ? [] : checkFluxV1Ownership(cache, ref);
-  if (owner.tool === 'helm')
-    return [
-      createFinding(
-        'helm-managed',
-        formatObjectRef(ref),
-        `${formatObjectRef(ref)}: ${describeHelmOwnership(owner)}`,
-        HELM_ADVICE,
-      ),
-    ];
+  if (owner?.tool === 'helm') {
+    report('helm-managed', { where, message: `${where}: ${describeHelmOwnership(owner)}`, advice: HELM_ADVICE });
+    return;
+  }
   // With `until: promotion`, the GitOps tool itself updates stable.
-  if (spec.conduct.until?.kind === 'promotion') return [];
+  if (spec.conduct.until?.kind === 'promotion') return;
+  if (owner === null) {
+    checkFluxV1Ownership(context, report, ref);
+    return;
+  }
   const managedPart = target.template === null ? 'image' : 'pod template';
   const text = `its ${managedPart} is managed by ${describeManagingTool(owner)}, which would revert the promotion ${REVERT_TIMING_BY_TOOL[owner.tool]}.`;
   const canStopAtPromotion = workloadRef === undefined && (plan === null || !isStableUpdatedInPlace(plan));
-  const untilPromotionAdvice =
-    'Set `until: promotion` to end the job when the canary has passed. Then commit the new version to git, and finish with `command: resume` (docs/guides/gitops.md).';
-  const gitOnlyAdvice = 'Release through git instead of this step, and let the GitOps controller update stable.';
-  return [
-    createFinding(
-      'gitops-owns-stable',
-      formatObjectRef(ref),
-      `${formatObjectRef(ref)}: ${text}`,
-      canStopAtPromotion ? untilPromotionAdvice : gitOnlyAdvice,
-      {
-        allow: 'drift',
-      },
-    ),
-  ];
+  const advice = canStopAtPromotion
+    ? 'Set `until: promotion` to end the job when the canary has passed. Then commit the new version to git, and finish with `command: resume` (docs/guides/gitops.md).'
+    : 'Release through git instead of this step, and let the GitOps controller update stable.';
+  report('gitops-owns-stable', { where, message: `${where}: ${text}`, advice, allow: 'drift' });
 };
 
 /**
@@ -442,81 +431,73 @@ const HELM_ADVICE =
 
 // --- Ownership of the canary, the routes and the autoscaler ---
 
-const checkCanaryOwnership = ({ target }: RuleContext, cache: ObjectCache): readonly Finding[] => {
-  if (getWorkloadKind(target).canary !== 'borrowed') return [];
+const checkCanaryOwnership = ({ cache, target }: CheckContext, report: ReportFinding): void => {
+  if (getWorkloadKind(target).canary !== 'borrowed') return;
   const ref = getDeploymentRef(target, 'canary');
   const owner = findFieldOwner(cache, ref, [...listPromotedFieldPaths(target), ['f:spec', 'f:replicas']]);
-  if (owner === null || owner.tool === 'helm') return [];
+  if (owner === null || owner.tool === 'helm') return;
+  const where = formatObjectRef(ref);
   const text = `the canary is managed by ${describeManagingTool(owner)}, which may revert its image and replicas while it has traffic.`;
-  return [
-    createFinding(
-      'gitops-owns-canary',
-      formatObjectRef(ref),
-      `${formatObjectRef(ref)}: ${text}`,
-      'Configure it to ignore both fields (docs/guides/gitops.md).',
-      {
-        allow: 'drift',
-      },
-    ),
-  ];
+  const advice = 'Configure it to ignore both fields (docs/guides/gitops.md).';
+  report('gitops-owns-canary', { where, message: `${where}: ${text}`, advice, allow: 'drift' });
 };
 
-const checkRouteOwnership = ({ target, plan, fields }: RuleContext, cache: ObjectCache): readonly Finding[] =>
-  listRouteOwners(cache, target.routes, fields).flatMap(({ route, owner }) => {
+/** Describes how a GitOps tool may revert the rollout's changes to a route, and when the rollout would notice. */
+const describeRouteRevertRisk = ({ target, plan }: CheckContext, owner: ManagingTool): string => {
+  if (target.selectors !== undefined)
+    return `its selector is managed by ${describeManagingTool(owner)}, which may switch it back to stable and so end the rollout. To prevent that, add:`;
+  const settleTime = plan === null ? '' : ` for ${formatDuration(plan.timings.standMs)}`;
+  const detectionText =
+    plan?.abilities.unit === 'requests' && !plan.abilities.zeroWeightEntry
+      ? 'The canary backend is only added at the first weight, so a revert cannot be detected earlier'
+      : `Before any traffic shifts, the canary backend must stay in place${settleTime}`;
+  const timingText =
+    owner.tool === 'argo-cd' || owner.tool === 'config-sync'
+      ? `${detectionText}. If it is reverted at any time, traffic returns to stable.`
+      : `${detectionText}, but Flux reconciles less often than that. If Flux reverts the backend, traffic returns to stable.`;
+  return `the route backends are managed by ${describeManagingTool(owner)}, which may revert the rollout's changes. ${timingText} To prevent reverts, add:`;
+};
+
+const checkRouteOwnership = (context: CheckContext, report: ReportFinding): void => {
+  const { cache, target, fields } = context;
+  for (const { route, owner } of listRouteOwners(cache, target.routes, fields)) {
     const snippet = buildGitOpsIgnoreSnippet(owner, route, fields[toCacheKey(route)] ?? []);
-    if (snippet === null) return [];
-    const settleTime = plan === null ? '' : ` for ${formatDuration(plan.timings.standMs)}`;
-    const detectionText =
-      plan?.abilities.unit === 'requests' && !plan.abilities.zeroWeightEntry
-        ? 'The canary backend is only added at the first weight, so a revert cannot be detected earlier'
-        : `Before any traffic shifts, the canary backend must stay in place${settleTime}`;
-    const timingText =
-      owner.tool === 'argo-cd' || owner.tool === 'config-sync'
-        ? `${detectionText}. If it is reverted at any time, traffic returns to stable.`
-        : `${detectionText}, but Flux reconciles less often than that. If Flux reverts the backend, traffic returns to stable.`;
-    const text =
-      target.selectors === undefined
-        ? `the route backends are managed by ${describeManagingTool(owner)}, which may revert the rollout's changes. ${timingText} To prevent reverts, add:`
-        : `its selector is managed by ${describeManagingTool(owner)}, which may switch it back to stable and so end the rollout. To prevent that, add:`;
-    return [createFinding('gitops-owns-route', formatObjectRef(route), `${formatObjectRef(route)}: ${text}`, snippet)];
-  });
+    if (snippet === null) continue;
+    const where = formatObjectRef(route);
+    const message = `${where}: ${describeRouteRevertRisk(context, owner)}`;
+    report('gitops-owns-route', { where, message, advice: snippet });
+  }
+};
 
 /** Converts the JSON Pointer `/spec/minReplicas` to the `managedFields` path `f:spec`, `f:minReplicas`. */
 const toManagedFieldsPath = (pointer: string): FieldPath => splitJsonPointer(pointer).map((part) => `f:${part}`);
 
-const checkAutoscalerOwnership = ({ target: { autoscaler } }: RuleContext, cache: ObjectCache): readonly Finding[] => {
-  if (autoscaler === null) return [];
+const checkAutoscalerOwnership = ({ cache, target: { autoscaler } }: CheckContext, report: ReportFinding): void => {
+  if (autoscaler === null) return;
   const pointers = autoscaler.fields.map(({ path }) => path);
   const owner = findFieldOwner(cache, autoscaler.ref, pointers.map(toManagedFieldsPath));
-  const snippet = owner === null ? null : buildGitOpsIgnoreSnippet(owner, autoscaler.ref, pointers);
-  if (owner === null || snippet === null) return [];
+  if (owner === null) return;
+  const snippet = buildGitOpsIgnoreSnippet(owner, autoscaler.ref, pointers);
+  if (snippet === null) return;
+  const where = formatObjectRef(autoscaler.ref);
   const text = `the autoscaler fields that pin stable's size are managed by ${describeManagingTool(owner)}, which may revert them. Stable could then be too small for a rollback. To prevent reverts, add:`;
-  return [
-    createFinding(
-      'gitops-owns-autoscaler',
-      formatObjectRef(autoscaler.ref),
-      `${formatObjectRef(autoscaler.ref)}: ${text}`,
-      snippet,
-    ),
-  ];
+  report('gitops-owns-autoscaler', { where, message: `${where}: ${text}`, advice: snippet });
 };
 
 /**
  * Detects tools that may revert objects to their state in git or in a Helm chart. The objects do not show whether a
  * revert will actually happen.
  */
-export const gitopsCheck: ClusterCheck = {
+export const gitopsCheck = defineRule({
   name: 'gitops',
   appliesToAllWorkloads: true,
-  reads: () => [],
-  permissions: [],
-  find: (context, cache) => [
-    ...checkStableOwnership(context, cache),
-    ...checkOwnerReferences(context, cache),
-    ...checkOpenShiftImageTriggers(cache, context.target),
-    ...checkKeelPolicy(cache, context.target),
-    ...checkCanaryOwnership(context, cache),
-    ...checkRouteOwnership(context, cache),
-    ...checkAutoscalerOwnership(context, cache),
-  ],
-};
+  check: (context, report) => {
+    checkStableOwnership(context, report);
+    checkOwnerReferences(context, report);
+    checkOpenShiftImageTriggers(context, report);
+    checkKeelPolicy(context, report);
+    checkCanaryOwnership(context, report);
+    checkRouteOwnership(context, report);
+    checkAutoscalerOwnership(context, report);
+  },
+});

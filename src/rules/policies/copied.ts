@@ -2,9 +2,8 @@
 // monitors that miss the canary's pods, or that label its series so that a query misses them.
 
 import type { RuleId } from '../../findings/catalog/index.ts';
-import { createFinding, type Finding } from '../../findings/finding.ts';
+import type { RollbackRisk } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
-import { withRollbackRisk } from '../../findings/rollback-risk.ts';
 import { COPIED_RESOURCE_KINDS, MONITOR_KINDS } from '../../kube/objects/copied-kinds.ts';
 import {
   createListRef,
@@ -17,7 +16,6 @@ import {
 import type { Target } from '../../model/plan.ts';
 import type { ConfiguredMetric, CopiedKind } from '../../model/spec.ts';
 import { getWorkloadKind } from '../../model/workload-kind.ts';
-import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
 import { asArray, asRecord, asString } from '../../util/shape.ts';
 import {
   buildPeerPolicyRef,
@@ -42,14 +40,17 @@ import {
 } from '../../workloads/deployment/canary/network-policies.ts';
 import { findVersionDeployment } from '../../workloads/deployment/canary/version-objects.ts';
 import { asRecordArray } from '../../workloads/deployment/read/shape.ts';
+import { type CheckContext, defineRule, getListedObjects, type ReportFinding } from '../define-rule.ts';
 import {
-  buildOptionalListPermission,
-  buildPolicyMismatchFinding,
-  buildSingleVersionPolicyFinding,
+  describeSingleVersionPolicy,
   formatCopyPermissionAdvice,
   getCoverageTargets,
   isPlannedCopy,
+  type PolicyMismatch,
+  reportPolicyMismatch,
 } from './mismatch.ts';
+
+const NO_SERIES_RISK: RollbackRisk = { cause: 'no-series', isCertain: false };
 
 const listMetricsServices = (cache: ObjectCache, target: Target): readonly MetricsService[] => {
   const stable = findVersionDeployment(cache, target, 'stable');
@@ -80,13 +81,14 @@ const ALTERNATIVE_SCRAPE_ADVICE =
  * Helm charts often have a separate Service for the metrics port, with its own monitor. Unless that Service is copied,
  * the canary is not scraped.
  */
-const checkMetricsServiceMonitors = ({ target, spec }: RuleContext, cache: ObjectCache): readonly Finding[] => {
+const checkMetricsServiceMonitors = ({ cache, target, spec }: CheckContext, report: ReportFinding): void => {
+  if (spec.metrics.length === 0) return;
   const { namespace } = target;
-  const metricsServices = spec.metrics.length === 0 ? [] : listMetricsServices(cache, target);
+  const metricsServices = listMetricsServices(cache, target);
   const uncopiedService = metricsServices.find(
     ({ service }) => !isPlannedCopy(target, buildMetricsServiceCopyRef(service, namespace)),
   );
-  if (uncopiedService === undefined) return [];
+  if (uncopiedService === undefined) return;
   const [monitor] = uncopiedService.monitors;
   const { name } = uncopiedService.service.metadata;
   const where =
@@ -100,7 +102,7 @@ const checkMetricsServiceMonitors = ({ target, spec }: RuleContext, cache: Objec
   );
   const advice =
     obstacle === undefined ? ALTERNATIVE_SCRAPE_ADVICE : `${obstacle} Alternatively, ${ALTERNATIVE_SCRAPE_ADVICE}`;
-  return [withRollbackRisk(createFinding('monitor-second-service', where, message, advice), 'no-series')];
+  report('monitor-second-service', { where, message, advice, rollbackRisk: NO_SERIES_RISK });
 };
 
 /**
@@ -164,43 +166,46 @@ const listMonitoredRouteServices = (cache: ObjectCache, target: Target): readonl
   return [{ name: coverage.hosts.stable, copy: coverage.hosts.canary, labels: coverage.services.stable, monitors }];
 };
 
-const listMonitoredMetricsServices = (cache: ObjectCache, target: Target): readonly MonitoredService[] =>
-  listMetricsServices(cache, target).flatMap(({ service, monitors }) => {
+const listMonitoredMetricsServices = (cache: ObjectCache, target: Target): readonly MonitoredService[] => {
+  const monitoredServices: MonitoredService[] = [];
+  for (const { service, monitors } of listMetricsServices(cache, target)) {
     const ref = buildMetricsServiceCopyRef(service, target.namespace);
+    if (!isPlannedCopy(target, ref)) continue;
     const { name, labels = {} } = service.metadata;
     const serviceMonitors = monitors.filter(({ kind }) => kind === 'ServiceMonitor').map(({ object }) => object);
-    return isPlannedCopy(target, ref) ? [{ name, copy: ref.name, labels, monitors: serviceMonitors }] : [];
-  });
+    monitoredServices.push({ name, copy: ref.name, labels, monitors: serviceMonitors });
+  }
+  return monitoredServices;
+};
 
 /**
  * Reports a matcher that hardcodes stable's Service name. Only selectors with `{{pods}}` are checked, because others
  * may intentionally read stable for both versions.
  */
 const checkHardcodedServiceName = (
-  { target, spec }: RuleContext,
+  { target, spec }: CheckContext,
+  report: ReportFinding,
   metric: ConfiguredMetric,
-  monitoredService: MonitoredService,
-): readonly Finding[] => {
-  const { name, copy, labels, monitors } = monitoredService;
+  { name, copy, labels, monitors }: MonitoredService,
+): void => {
   const [monitor] = monitors;
   const holdsServiceName = (label: string): boolean =>
     monitors.every((serviceMonitor) => listLabelsHoldingServiceName(serviceMonitor, labels).includes(label));
   const matcher = listPromqlExpressions(metric)
     .flatMap(extractLabelMatchers)
     .find(({ label, value, hasPodsMatcher }) => hasPodsMatcher && value === name && holdsServiceName(label));
-  if (monitor === undefined || matcher === undefined) return [];
+  if (monitor === undefined || matcher === undefined) return;
   const affectsVerdict = !metric.dryRun && spec.judgement.mode !== 'dry-run' && metric.onNoData !== 'ignore';
   // Only a `query` metric is rejected. Counters may also be scraped directly from the pods, without a monitor's labels.
   const isError = metric.kind === 'measured' && affectsVerdict && spec.command !== 'rollback';
   const suggestion = name === target.service ? '="{{service}}"' : `=~"${name}|${copy}"`;
-  const noSeriesFinding = createFinding(
-    'monitor-label-selects-stable',
-    `metric "${metric.name}"`,
-    `Metric "${metric.name}" would find no canary series, because \`${matcher.text}\` selects only stable. ServiceMonitor ${target.namespace}/${monitor.metadata.name} labels series with their Service name, and the canary's Service is ${copy}.`,
-    `Remove that matcher, since \`{{pods}}\` already selects the version, or use \`${matcher.label}${suggestion}\`.`,
-    isError ? { allow: METRIC_ALLOWANCES.unseen } : { severity: 'warning' },
-  );
-  return [affectsVerdict ? withRollbackRisk(noSeriesFinding, 'no-series') : noSeriesFinding];
+  report('monitor-label-selects-stable', {
+    where: `metric "${metric.name}"`,
+    message: `Metric "${metric.name}" would find no canary series, because \`${matcher.text}\` selects only stable. ServiceMonitor ${target.namespace}/${monitor.metadata.name} labels series with their Service name, and the canary's Service is ${copy}.`,
+    advice: `Remove that matcher, since \`{{pods}}\` already selects the version, or use \`${matcher.label}${suggestion}\`.`,
+    ...(isError ? { allow: METRIC_ALLOWANCES.unseen } : { severity: 'warning' }),
+    ...(affectsVerdict && { rollbackRisk: NO_SERIES_RISK }),
+  });
 };
 
 /**
@@ -225,10 +230,11 @@ const listLabelsCopiedFromService = ({
  * monitor would select it. This is only a warning, because the series may come from another scrape target.
  */
 const checkSharedServiceLabel = (
-  { target }: RuleContext,
+  { target }: CheckContext,
+  report: ReportFinding,
   metric: ConfiguredMetric,
   monitoredService: MonitoredService,
-): readonly Finding[] => {
+): void => {
   const stableNames = new Map([
     ['<service>', target.service],
     ['<deployment>', target.deployment],
@@ -240,28 +246,26 @@ const checkSharedServiceLabel = (
         ([key, serviceValue]) => key === label && serviceValue !== undefined && serviceValue === stableNames.get(value),
       ),
     );
-  if (matcher === undefined) return [];
-  return [
-    createFinding(
-      'monitor-label-shared',
-      `metric "${metric.name}"`,
-      `Metric "${metric.name}" would count the canary's series as stable's, because of \`${matcher.text}\`. They get that label from Service ${monitoredService.copy}, which has the same labels as ${monitoredService.name}.`,
-      'Select by `pod=~"{{pods}}"` instead.',
-    ),
-  ];
+  if (matcher === undefined) return;
+  report('monitor-label-shared', {
+    where: `metric "${metric.name}"`,
+    message: `Metric "${metric.name}" would count the canary's series as stable's, because of \`${matcher.text}\`. They get that label from Service ${monitoredService.copy}, which has the same labels as ${monitoredService.name}.`,
+    advice: 'Select by `pod=~"{{pods}}"` instead.',
+  });
 };
 
 /**
  * Reports metrics that would miss the canary's series or count them as stable's. Such a metric has data for stable, so
  * no other check notices before the canary gets traffic.
  */
-const checkMetricsAgainstMonitorLabels = (context: RuleContext, cache: ObjectCache): readonly Finding[] => {
-  const metricsServices = listMonitoredMetricsServices(cache, context.target);
-  const monitoredServices = [...listMonitoredRouteServices(cache, context.target), ...metricsServices];
-  return context.spec.metrics.flatMap((metric) => [
-    ...monitoredServices.flatMap((service) => checkHardcodedServiceName(context, metric, service)),
-    ...metricsServices.flatMap((service) => checkSharedServiceLabel(context, metric, service)),
-  ]);
+const checkMetricsAgainstMonitorLabels = (context: CheckContext, report: ReportFinding): void => {
+  const { cache, spec, target } = context;
+  const metricsServices = listMonitoredMetricsServices(cache, target);
+  const monitoredServices = [...listMonitoredRouteServices(cache, target), ...metricsServices];
+  for (const metric of spec.metrics) {
+    for (const service of monitoredServices) checkHardcodedServiceName(context, report, metric, service);
+    for (const service of metricsServices) checkSharedServiceLabel(context, report, metric, service);
+  }
 };
 
 type ConsequenceDescriber = (
@@ -276,18 +280,17 @@ type ConsequenceDescriber = (
  * policy selects the canary, and otherwise limited to that policy's rules.
  */
 const describeNetworkPolicyGap: ConsequenceDescriber = (policy, policies, { pods }, { deployment }) => {
-  const others = policies.filter((other) => other !== policy && networkPolicySelectsPods(other, pods.canary));
-  const isCanaryIsolated = (direction: 'ingress' | 'egress'): boolean =>
-    others.some((other) => getNetworkPolicyDirections(other).includes(direction));
-  const texts = getNetworkPolicyDirections(policy).map((direction) =>
-    direction === 'ingress'
-      ? isCanaryIsolated(direction)
+  const canaryPolicies = policies.filter((other) => other !== policy && networkPolicySelectsPods(other, pods.canary));
+  const texts = getNetworkPolicyDirections(policy).map((direction) => {
+    const isCanaryIsolated = canaryPolicies.some((other) => getNetworkPolicyDirections(other).includes(direction));
+    if (direction === 'ingress')
+      return isCanaryIsolated
         ? `clients that can reach ${deployment} could not reach the canary`
-        : 'ingress to the canary would be unrestricted'
-      : isCanaryIsolated(direction)
-        ? `the canary could not reach the destinations that ${deployment} can`
-        : 'egress from the canary would be unrestricted',
-  );
+        : 'ingress to the canary would be unrestricted';
+    return isCanaryIsolated
+      ? `the canary could not reach the destinations that ${deployment} can`
+      : 'egress from the canary would be unrestricted';
+  });
   return texts.join(', and ') || 'the two versions would run under different policies';
 };
 
@@ -311,27 +314,27 @@ const CONSEQUENCE_BY_KIND: Partial<Readonly<Record<CopiedKind, ConsequenceDescri
 };
 
 const checkNetworkPolicyPeers = (
-  target: Target,
+  { target }: CheckContext,
+  report: ReportFinding,
   policies: readonly KubeObject[],
   coverage: CoverageTargets,
-): readonly Finding[] =>
-  listPoliciesMissingCanaryPeer(policies, coverage)
-    .filter(({ policy }) => !isPlannedCopy(target, buildPeerPolicyRef(policy, target.namespace)))
-    .map(({ policy, missing }) =>
-      buildPolicyMismatchFinding('network-policy-peer-mismatch', target, {
-        kind: 'NetworkPolicy',
-        name: policy.metadata.name,
-        fact: `allows the pods of Deployment ${target.deployment} but not the canary's`,
-        consequence: missing
-          .map(({ direction }) =>
-            direction === 'ingress'
-              ? `the canary could not reach the pods that the policy protects, while ${target.deployment} can`
-              : `the pods that the policy restricts could reach ${target.deployment} but not the canary`,
-          )
-          .join(', and '),
-        advice: formatCopyPermissionAdvice('NetworkPolicy'),
-      }),
+): void => {
+  for (const { policy, missing } of listPoliciesMissingCanaryPeer(policies, coverage)) {
+    if (isPlannedCopy(target, buildPeerPolicyRef(policy, target.namespace))) continue;
+    const consequences = missing.map(({ direction }) =>
+      direction === 'ingress'
+        ? `the canary could not reach the pods that the policy protects, while ${target.deployment} can`
+        : `the pods that the policy restricts could reach ${target.deployment} but not the canary`,
     );
+    reportPolicyMismatch(report, 'network-policy-peer-mismatch', target, {
+      kind: 'NetworkPolicy',
+      name: policy.metadata.name,
+      fact: `allows the pods of Deployment ${target.deployment} but not the canary's`,
+      consequence: consequences.join(', and '),
+      advice: formatCopyPermissionAdvice('NetworkPolicy'),
+    });
+  }
+};
 
 /** The message wording for kinds that select a Service rather than pods. */
 const SERVICE_SELECTION_PHRASES: Partial<Readonly<Record<CopiedKind, string>>> = {
@@ -340,105 +343,76 @@ const SERVICE_SELECTION_PHRASES: Partial<Readonly<Record<CopiedKind, string>>> =
   DestinationRule: 'applies to the host of Service',
 };
 
-const buildMissingCopyFinding = (
-  rule: RuleId,
-  kind: CopiedKind,
-  name: string,
-  target: Target,
-  consequence: string,
-): Finding => {
+const describeMissingCopy = (target: Target, kind: CopiedKind, name: string, consequence: string): PolicyMismatch => {
   const verb = SERVICE_SELECTION_PHRASES[kind];
-  if (verb === undefined) return buildSingleVersionPolicyFinding(rule, target, kind, name, 'stable', consequence);
+  if (verb === undefined) return describeSingleVersionPolicy(target, kind, name, 'stable', consequence);
   const fact = `${verb} ${target.service ?? ''} but not the canary's`;
-  return buildPolicyMismatchFinding(rule, target, {
-    kind,
-    name,
-    fact,
-    consequence,
-    advice: formatCopyPermissionAdvice(kind),
-  });
+  return { kind, name, fact, consequence, advice: formatCopyPermissionAdvice(kind) };
 };
 
 /** Reports objects of this kind that cover only one version and are not copied for the other. */
 export const checkPoliciesCoverBothVersions = (
+  context: CheckContext,
+  report: ReportFinding,
   rule: RuleId,
   kind: CopiedKind,
-  target: Target,
-  cache: ObjectCache,
-): readonly Finding[] => {
+): void => {
+  const { cache, target } = context;
   const coverage = getCoverageTargets(cache, target);
-  if (coverage === null) return [];
-  const objects = getCachedList(cache, createListRef(COPIED_RESOURCE_KINDS[kind], target.namespace));
-  const missingCopyFindings = listPoliciesToCopy(kind, objects, coverage)
-    .filter((object) => !isPlannedCopy(target, buildPolicyCopyRef(kind, object, coverage)))
-    .map((object) =>
-      buildMissingCopyFinding(
-        rule,
-        kind,
-        object.metadata.name,
-        target,
-        CONSEQUENCE_BY_KIND[kind]?.(object, objects, coverage, target) ?? '',
-      ),
-    );
-  if (kind !== 'NetworkPolicy') return missingCopyFindings;
-  const canaryOnlyFindings = listCanaryOnlyNetworkPolicies(objects, coverage).map((object) =>
-    buildSingleVersionPolicyFinding(rule, target, kind, object.metadata.name, 'canary', ''),
-  );
-  return [...missingCopyFindings, ...canaryOnlyFindings, ...checkNetworkPolicyPeers(target, objects, coverage)];
+  if (coverage === null) return;
+  const policies = getListedObjects(context, COPIED_RESOURCE_KINDS[kind]);
+  for (const policy of listPoliciesToCopy(kind, policies, coverage)) {
+    if (isPlannedCopy(target, buildPolicyCopyRef(kind, policy, coverage))) continue;
+    const consequence = CONSEQUENCE_BY_KIND[kind]?.(policy, policies, coverage, target) ?? '';
+    reportPolicyMismatch(report, rule, target, describeMissingCopy(target, kind, policy.metadata.name, consequence));
+  }
+  if (kind !== 'NetworkPolicy') return;
+  for (const { metadata } of listCanaryOnlyNetworkPolicies(policies, coverage))
+    reportPolicyMismatch(report, rule, target, describeSingleVersionPolicy(target, kind, metadata.name, 'canary', ''));
+  checkNetworkPolicyPeers(context, report, policies, coverage);
 };
 
-const createPolicyCoverageCheck = (
-  name: string,
-  rule: RuleId,
-  kinds: readonly CopiedKind[],
-  why: string,
-): ClusterCheck => ({
-  name,
-  reads: ({ target }) => kinds.map((kind) => createListRef(COPIED_RESOURCE_KINDS[kind], target.namespace)),
-  permissions: kinds.map((kind) => buildOptionalListPermission(COPIED_RESOURCE_KINDS[kind], why)),
-  find: ({ target }, cache) => kinds.flatMap((kind) => checkPoliciesCoverBothVersions(rule, kind, target, cache)),
+export const networkPoliciesCheck = defineRule({
+  name: 'network-policies',
+  lists: [{ kind: COPIED_RESOURCE_KINDS.NetworkPolicy, why: 'detect NetworkPolicies that do not cover the canary' }],
+  check: (context, report) =>
+    checkPoliciesCoverBothVersions(context, report, 'network-policy-mismatch', 'NetworkPolicy'),
 });
 
-export const networkPoliciesCheck = createPolicyCoverageCheck(
-  'network-policies',
-  'network-policy-mismatch',
-  ['NetworkPolicy'],
-  'detect NetworkPolicies that do not cover the canary',
-);
-
-export const disruptionBudgetsCheck = createPolicyCoverageCheck(
-  'disruption-budgets',
-  'pdb-misses-canary',
-  ['PodDisruptionBudget'],
-  'detect PodDisruptionBudgets that do not cover the canary',
-);
-
-const WARNING_ONLY_KINDS: readonly CopiedKind[] = ['PodMonitoring', 'VMServiceScrape', 'VMPodScrape'];
+export const disruptionBudgetsCheck = defineRule({
+  name: 'disruption-budgets',
+  lists: [
+    {
+      kind: COPIED_RESOURCE_KINDS.PodDisruptionBudget,
+      why: 'detect PodDisruptionBudgets that do not cover the canary',
+    },
+  ],
+  check: (context, report) =>
+    checkPoliciesCoverBothVersions(context, report, 'pdb-misses-canary', 'PodDisruptionBudget'),
+});
 
 /**
  * A missing copy of these monitors is only a warning, because releases that use router metrics or direct scrapes do not
  * need it.
  */
-const downgradeToWarning = ({ allow: _, ...finding }: Finding): Finding => ({ ...finding, severity: 'warning' });
+const WARNING_ONLY_KINDS: readonly CopiedKind[] = ['PodMonitoring', 'VMServiceScrape', 'VMPodScrape'];
 
-export const monitorsCheck: ClusterCheck = {
-  ...createPolicyCoverageCheck(
-    'monitors',
-    'monitor-misses-canary',
-    MONITOR_KINDS,
-    'detect monitors that do not scrape the canary',
-  ),
-  reads: ({ target }) =>
-    [...MONITOR_KINDS.map((kind) => COPIED_RESOURCE_KINDS[kind]), SERVICE].map((type) =>
-      createListRef(type, target.namespace),
-    ),
-  find: (context, cache) => [
-    ...MONITOR_KINDS.flatMap((kind) =>
-      checkPoliciesCoverBothVersions('monitor-misses-canary', kind, context.target, cache).map((monitorFinding) =>
-        WARNING_ONLY_KINDS.includes(kind) ? downgradeToWarning(monitorFinding) : monitorFinding,
-      ),
-    ),
-    ...checkMetricsServiceMonitors(context, cache),
-    ...checkMetricsAgainstMonitorLabels(context, cache),
-  ],
-};
+export const monitorsCheck = defineRule({
+  name: 'monitors',
+  lists: MONITOR_KINDS.map((kind) => ({
+    kind: COPIED_RESOURCE_KINDS[kind],
+    why: 'detect monitors that do not scrape the canary',
+  })),
+  // The workload's own RBAC permissions already include `list` on Services.
+  extraReads: ({ target }) => [createListRef(SERVICE, target.namespace)],
+  check: (context, report) => {
+    const reportAsWarning: ReportFinding = (rule, { allow: _, ...details }) =>
+      report(rule, { ...details, severity: 'warning' });
+    for (const kind of MONITOR_KINDS) {
+      const reportMissingCopy = WARNING_ONLY_KINDS.includes(kind) ? reportAsWarning : report;
+      checkPoliciesCoverBothVersions(context, reportMissingCopy, 'monitor-misses-canary', kind);
+    }
+    checkMetricsServiceMonitors(context, report);
+    checkMetricsAgainstMonitorLabels(context, report);
+  },
+});

@@ -1,27 +1,23 @@
-import type { Finding } from '../../findings/finding.ts';
 import { COPIED_RESOURCE_KINDS } from '../../kube/objects/copied-kinds.ts';
-import {
-  createListRef,
-  getCachedList,
-  type KubeObject,
-  type ListRef,
-  type ObjectCache,
-  type ResourceKind,
-} from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
-import type { ClusterCheck } from '../../ports/rule.ts';
+import type { KubeObject, ResourceKind } from '../../kube/objects/objects.ts';
 import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
 import { getPolicySelectorLabels } from '../../workloads/deployment/canary/copied-policies.ts';
-import { computeVersionCoverage } from '../../workloads/deployment/canary/coverage.ts';
+import { type Coverage, computeVersionCoverage } from '../../workloads/deployment/canary/coverage.ts';
 import { matchesLabelSelector } from '../../workloads/deployment/read/selectors.ts';
 import { asStringMap, type LabelSelector, parseKubeLabelSelector } from '../../workloads/deployment/read/shape.ts';
 import {
-  buildOptionalListPermission,
-  buildPolicyMismatchFinding,
+  type CheckContext,
+  defineRule,
+  getListedObjects,
+  type ListedKind,
+  type ReportFinding,
+} from '../define-rule.ts';
+import {
   checkSingleVersionPolicies,
   defineResourceKind,
   getCoverageTargets,
   type PolicyKind,
+  reportPolicyMismatch,
 } from './mismatch.ts';
 import { checkStableOnlyServicePolicies } from './services.ts';
 import {
@@ -29,10 +25,7 @@ import {
   checkLinkerdOverrideMiddlewares,
   checkLinkerdServiceProfiles,
   checkMeshAppliesRoutes,
-  listMiddlewareReads,
-  listServiceProfileReads,
-  SERVICE_PROFILE,
-  TRAEFIK_MIDDLEWARE,
+  LINKERD_LISTS,
 } from './unapplied-routes.ts';
 
 // Consul treats the canary as a separate service, and its config entries apply by service name. File paths cited in the
@@ -46,11 +39,12 @@ const SERVICE_RESOLVER = defineConsulKind('ServiceResolver', 'serviceresolvers')
 const CONSUL_KINDS = [SERVICE_DEFAULTS, SERVICE_INTENTIONS, SERVICE_RESOLVER];
 
 /** Consul config entries are listed only for a Consul route, so that other users do not need the RBAC permission. */
-const listConsulReads = ({ router, namespace }: Target): readonly ListRef[] =>
-  router === 'consul' ? CONSUL_KINDS.map((type) => createListRef(type, namespace)) : [];
-
-const CONSUL_PERMISSIONS = CONSUL_KINDS.map((type) =>
-  buildOptionalListPermission(type, 'detect Consul config entries that do not cover the canary'),
+const CONSUL_LISTS = CONSUL_KINDS.map(
+  (kind): ListedKind => ({
+    kind,
+    why: 'detect Consul config entries that do not cover the canary',
+    when: ({ target }) => target.router === 'consul',
+  }),
 );
 
 interface ConsulServiceNames {
@@ -76,23 +70,23 @@ const CONSUL_CONSEQUENCES: Readonly<Record<string, string>> = {
 };
 
 const checkStableOnlyConsulEntries = (
-  cache: ObjectCache,
-  target: Target,
+  context: CheckContext,
+  report: ReportFinding,
   { stable, canary }: ConsulServiceNames,
-): readonly Finding[] =>
-  CONSUL_KINDS.flatMap((type) => {
-    const objects = getCachedList(cache, createListRef(type, target.namespace));
-    if (objects.some(isConfigEntryForService(canary))) return [];
-    return objects.filter(isConfigEntryForService(stable)).map(({ metadata: { name } }) =>
-      buildPolicyMismatchFinding('consul-config-mismatch', target, {
+): void => {
+  for (const type of CONSUL_KINDS) {
+    const entries = getListedObjects(context, type);
+    if (entries.some(isConfigEntryForService(canary))) continue;
+    for (const { metadata } of entries.filter(isConfigEntryForService(stable)))
+      reportPolicyMismatch(report, 'consul-config-mismatch', context.target, {
         kind: type.kind,
-        name,
+        name: metadata.name,
         fact: `applies to Consul service ${stable}, and the canary's service has no equivalent`,
         consequence: CONSUL_CONSEQUENCES[type.kind] ?? '',
         advice: `Create the same ${type.kind} for service ${canary}. It can be permanent, and can exist before the service does.`,
-      }),
-    );
-  });
+      });
+  }
+};
 
 /**
  * ServiceDefaults without a protocol mean tcp, regardless of ProxyDefaults. See recordServiceProtocol in Consul's
@@ -102,30 +96,24 @@ const getConsulProtocol = ({ spec }: KubeObject): string =>
   (asString(asRecord(spec)['protocol']) || 'tcp').toLowerCase();
 
 const checkConsulProtocolMismatch = (
-  cache: ObjectCache,
-  target: Target,
+  context: CheckContext,
+  report: ReportFinding,
   { stable, canary }: ConsulServiceNames,
-): readonly Finding[] => {
-  const defaults = getCachedList(cache, createListRef(SERVICE_DEFAULTS, target.namespace));
-  const [stableDefaults, canaryDefaults] = [
-    defaults.find(isConfigEntryForService(stable)),
-    defaults.find(isConfigEntryForService(canary)),
-  ];
-  if (
-    stableDefaults === undefined ||
-    canaryDefaults === undefined ||
-    getConsulProtocol(stableDefaults) === getConsulProtocol(canaryDefaults)
-  )
-    return [];
-  return [
-    buildPolicyMismatchFinding('consul-protocol-mismatch', target, {
-      kind: SERVICE_DEFAULTS.kind,
-      name: canaryDefaults.metadata.name,
-      fact: `sets protocol ${getConsulProtocol(canaryDefaults)} for service ${canary}, but service ${stable} uses ${getConsulProtocol(stableDefaults)}`,
-      consequence: 'Consul rejects a splitter across two protocols',
-      advice: `Set \`protocol: ${getConsulProtocol(stableDefaults)}\` for both.`,
-    }),
-  ];
+): void => {
+  const defaults = getListedObjects(context, SERVICE_DEFAULTS);
+  const stableDefaults = defaults.find(isConfigEntryForService(stable));
+  const canaryDefaults = defaults.find(isConfigEntryForService(canary));
+  if (stableDefaults === undefined || canaryDefaults === undefined) return;
+  const stableProtocol = getConsulProtocol(stableDefaults);
+  const canaryProtocol = getConsulProtocol(canaryDefaults);
+  if (stableProtocol === canaryProtocol) return;
+  reportPolicyMismatch(report, 'consul-protocol-mismatch', context.target, {
+    kind: SERVICE_DEFAULTS.kind,
+    name: canaryDefaults.metadata.name,
+    fact: `sets protocol ${canaryProtocol} for service ${canary}, but service ${stable} uses ${stableProtocol}`,
+    consequence: 'Consul rejects a splitter across two protocols',
+    advice: `Set \`protocol: ${stableProtocol}\` for both.`,
+  });
 };
 
 const listIntentionSources = ({ spec }: KubeObject): readonly UnknownRecord[] =>
@@ -136,59 +124,55 @@ const listIntentionSources = ({ spec }: KubeObject): readonly UnknownRecord[] =>
  * See SourceIntention in Consul's agent/structs/config_entry_intentions.go.
  */
 const checkCanaryInIntentionSources = (
-  cache: ObjectCache,
-  target: Target,
+  context: CheckContext,
+  report: ReportFinding,
   { stable, canary }: ConsulServiceNames,
-): readonly Finding[] =>
-  getCachedList(cache, createListRef(SERVICE_INTENTIONS, target.namespace)).flatMap((intentions) => {
+): void => {
+  for (const intentions of getListedObjects(context, SERVICE_INTENTIONS)) {
     const sourceNames = listIntentionSources(intentions).map(({ name }) => name);
-    if (!sourceNames.includes(stable) || sourceNames.includes(canary)) return [];
-    return [
-      buildPolicyMismatchFinding('consul-config-mismatch', target, {
-        kind: SERVICE_INTENTIONS.kind,
-        name: intentions.metadata.name,
-        fact: `has a rule for calls from service ${stable}, but not for calls from the canary`,
-        consequence: 'the canary could be denied calls that stable is allowed, or the reverse',
-        advice: `Add the same source with \`name: ${canary}\`. It can be permanent.`,
-      }),
-    ];
-  });
+    if (!sourceNames.includes(stable) || sourceNames.includes(canary)) continue;
+    reportPolicyMismatch(report, 'consul-config-mismatch', context.target, {
+      kind: SERVICE_INTENTIONS.kind,
+      name: intentions.metadata.name,
+      fact: `has a rule for calls from service ${stable}, but not for calls from the canary`,
+      consequence: 'the canary could be denied calls that stable is allowed, or the reverse',
+      advice: `Add the same source with \`name: ${canary}\`. It can be permanent.`,
+    });
+  }
+};
 
 /**
  * Consul's hash-based load balancing picks a pod only after the weights have picked the service, so it does not pin a
  * client to a version. See makeRouteActionForSplitter in agent/xds/routes.go.
  */
 const checkConsulHashBalancing = (
-  cache: ObjectCache,
-  target: Target,
+  context: CheckContext,
+  report: ReportFinding,
   { stable }: ConsulServiceNames,
-): readonly Finding[] =>
-  getCachedList(cache, createListRef(SERVICE_RESOLVER, target.namespace))
-    .filter(isConfigEntryForService(stable))
-    .filter(({ spec }) =>
-      ['ring_hash', 'maglev'].includes(asString(asRecord(asRecord(spec)['loadBalancer'])['policy']) ?? ''),
-    )
-    .map(({ metadata: { name } }) =>
-      buildPolicyMismatchFinding('mesh-consistent-hash', target, {
-        kind: SERVICE_RESOLVER.kind,
-        name,
-        fact: 'pins each client to a pod by hash, but not to a version',
-        consequence: "during the rollout, one client's requests go to both versions",
-        advice: 'Make sure that the app does not keep session state in a single pod.',
-      }),
-    );
+): void => {
+  const stableResolvers = getListedObjects(context, SERVICE_RESOLVER).filter(isConfigEntryForService(stable));
+  for (const { metadata, spec } of stableResolvers) {
+    const { policy } = asRecord(asRecord(spec)['loadBalancer']);
+    if (policy !== 'ring_hash' && policy !== 'maglev') continue;
+    reportPolicyMismatch(report, 'mesh-consistent-hash', context.target, {
+      kind: SERVICE_RESOLVER.kind,
+      name: metadata.name,
+      fact: 'pins each client to a pod by hash, but not to a version',
+      consequence: "during the rollout, one client's requests go to both versions",
+      advice: 'Make sure that the app does not keep session state in a single pod.',
+    });
+  }
+};
 
 /** Checks the Consul config entries that name stable's service. */
-const checkConsulConfigEntries = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  const { router, service, canaryService } = target;
-  if (router !== 'consul' || service === null || canaryService === null) return [];
+const checkConsulConfigEntries = (context: CheckContext, report: ReportFinding): void => {
+  const { router, service, canaryService } = context.target;
+  if (router !== 'consul' || service === null || canaryService === null) return;
   const services = { stable: service, canary: canaryService };
-  return [
-    checkStableOnlyConsulEntries,
-    checkConsulProtocolMismatch,
-    checkCanaryInIntentionSources,
-    checkConsulHashBalancing,
-  ].flatMap((check) => check(cache, target, services));
+  checkStableOnlyConsulEntries(context, report, services);
+  checkConsulProtocolMismatch(context, report, services);
+  checkCanaryInIntentionSources(context, report, services);
+  checkConsulHashBalancing(context, report, services);
 };
 
 const defineKumaKind = (kind: string, plural: string): ResourceKind => ({
@@ -236,11 +220,12 @@ const KUMA_POD_POLICIES: readonly PolicyKind[] = [
 const ALL_KUMA_POLICIES = [...KUMA_DESTINATION_POLICIES, ...KUMA_POD_POLICIES];
 
 /** Kuma policies are listed only for a Kuma route, so that other users do not need the RBAC permission. */
-const listKumaReads = ({ router, namespace }: Target): readonly ListRef[] =>
-  router === 'kuma' ? ALL_KUMA_POLICIES.map(({ type }) => createListRef(type, namespace)) : [];
-
-const KUMA_PERMISSIONS = ALL_KUMA_POLICIES.map(({ type }) =>
-  buildOptionalListPermission(type, 'detect Kuma policies that do not cover the canary'),
+const KUMA_LISTS = ALL_KUMA_POLICIES.map(
+  ({ type }): ListedKind => ({
+    kind: type,
+    why: 'detect Kuma policies that do not cover the canary',
+    when: ({ target }) => target.router === 'kuma',
+  }),
 );
 
 /**
@@ -264,36 +249,39 @@ const targetsMeshService =
       referencesMeshService(asRecord(asRecord(to)['targetRef']), service, namespace),
     );
 
-const buildKumaMismatchFinding = (
-  target: Target,
+const checkKumaDestinationPolicies = (
+  context: CheckContext,
+  report: ReportFinding,
   { type, consequence }: PolicyKind,
-  name: string,
-  fact: string,
-  advice: string,
-): Finding =>
-  buildPolicyMismatchFinding('kuma-policy-mismatch', target, { kind: type.kind, name, fact, consequence, advice });
-
-const checkKumaDestinationPolicies = (cache: ObjectCache, target: Target, policy: PolicyKind): readonly Finding[] => {
-  const { service, canaryService, namespace } = target;
-  const objects = getCachedList(cache, createListRef(policy.type, namespace));
-  if (service === null || canaryService === null || objects.some(targetsMeshService(canaryService, namespace)))
-    return [];
-  const fact = `applies to MeshService ${service} but not the canary's`;
-  const advice = `Add an entry for MeshService ${canaryService} to \`to\`. It can be permanent.`;
-  return objects
-    .filter(targetsMeshService(service, namespace))
-    .map(({ metadata }) => buildKumaMismatchFinding(target, policy, metadata.name, fact, advice));
+): void => {
+  const { service, canaryService, namespace } = context.target;
+  if (service === null || canaryService === null) return;
+  const policies = getListedObjects(context, type);
+  if (policies.some(targetsMeshService(canaryService, namespace))) return;
+  for (const { metadata } of policies.filter(targetsMeshService(service, namespace)))
+    reportPolicyMismatch(report, 'kuma-policy-mismatch', context.target, {
+      kind: type.kind,
+      name: metadata.name,
+      fact: `applies to MeshService ${service} but not the canary's`,
+      consequence,
+      advice: `Add an entry for MeshService ${canaryService} to \`to\`. It can be permanent.`,
+    });
 };
 
 /** True for a label that Kuma adds itself, which the pods of both versions have. */
 const isKumaBuiltInLabel = (key: string): boolean => /^(k8s\.)?kuma\.io\/(namespace|mesh|zone|env|origin)$/.test(key);
 
 /** Reports Kuma policies that select only stable's proxies. A proxy has the labels of its pod. */
-const checkKumaPodPolicies = (cache: ObjectCache, target: Target, policy: PolicyKind): readonly Finding[] => {
-  const coverageTargets = getCoverageTargets(cache, target);
+const checkKumaPodPolicies = (
+  context: CheckContext,
+  report: ReportFinding,
+  { type, consequence }: PolicyKind,
+): void => {
+  const { cache, target } = context;
   const { service, namespace } = target;
-  if (coverageTargets === null || service === null) return [];
-  return getCachedList(cache, createListRef(policy.type, namespace)).flatMap(({ metadata, spec }) => {
+  const coverageTargets = getCoverageTargets(cache, target);
+  if (coverageTargets === null || service === null) return;
+  for (const { metadata, spec } of getListedObjects(context, type)) {
     const ref = asRecord(asRecord(spec)['targetRef']);
     const requiredLabels = Object.entries(asStringMap(ref['labels'] ?? ref['tags'])).filter(
       ([key]) => !isKumaBuiltInLabel(key),
@@ -303,20 +291,23 @@ const checkKumaPodPolicies = (cache: ObjectCache, target: Target, policy: Policy
       coverageTargets.pods,
     );
     const selectsOnlyStable = requiredLabels.length > 0 && coverage === 'stable';
-    if (!(selectsOnlyStable || referencesMeshService(ref, service, namespace))) return [];
-    const fact = `selects the pods of Deployment ${target.deployment} but not the canary's`;
-    return [buildKumaMismatchFinding(target, policy, metadata.name, fact, 'Select by labels that both versions have.')];
-  });
+    if (!selectsOnlyStable && !referencesMeshService(ref, service, namespace)) continue;
+    reportPolicyMismatch(report, 'kuma-policy-mismatch', target, {
+      kind: type.kind,
+      name: metadata.name,
+      fact: `selects the pods of Deployment ${target.deployment} but not the canary's`,
+      consequence,
+      advice: 'Select by labels that both versions have.',
+    });
+  }
 };
 
 /** Checks for Kuma policies that apply to stable but not to the canary. */
-const checkKumaPolicies = (cache: ObjectCache, target: Target): readonly Finding[] =>
-  target.router === 'kuma'
-    ? [
-        ...KUMA_DESTINATION_POLICIES.flatMap((policy) => checkKumaDestinationPolicies(cache, target, policy)),
-        ...KUMA_POD_POLICIES.flatMap((policy) => checkKumaPodPolicies(cache, target, policy)),
-      ]
-    : [];
+const checkKumaPolicies = (context: CheckContext, report: ReportFinding): void => {
+  if (context.target.router !== 'kuma') return;
+  for (const policyKind of KUMA_DESTINATION_POLICIES) checkKumaDestinationPolicies(context, report, policyKind);
+  for (const policyKind of KUMA_POD_POLICIES) checkKumaPodPolicies(context, report, policyKind);
+};
 
 interface MeshPolicyKind extends PolicyKind {
   /** Returns the policy's pod selector, or null if the policy applies to the whole namespace or to a Service. */
@@ -374,57 +365,42 @@ const MESH_POLICY_KINDS: readonly MeshPolicyKind[] = [
   },
 ];
 
-const DESTINATION_RULE = COPIED_RESOURCE_KINDS.DestinationRule;
+const MESH_POLICY_PURPOSE = 'detect mesh policies that do not cover the canary';
 
 const checkMeshPolicyCoverage = (
-  cache: ObjectCache,
-  target: Target,
+  context: CheckContext,
+  report: ReportFinding,
   { type, selector, consequence }: MeshPolicyKind,
-): readonly Finding[] => {
+): void => {
+  const { cache, target } = context;
   const coverageTargets = getCoverageTargets(cache, target);
-  if (coverageTargets === null) return [];
-  const objects = getCachedList(cache, createListRef(type, target.namespace));
-  const policyCoverage = objects.map((object) => {
-    const podSelector = selector(object);
-    const coverage =
-      podSelector === null
-        ? 'neither'
-        : computeVersionCoverage((podLabels) => matchesLabelSelector(podSelector, podLabels), coverageTargets.pods);
-    return { object, coverage } as const;
-  });
-  return [
-    ...checkSingleVersionPolicies('mesh-policy-mismatch', target, type.kind, policyCoverage, consequence),
-    ...checkStableOnlyServicePolicies(target, objects, type, consequence),
-  ];
+  if (coverageTargets === null) return;
+  const getCoverage = (policy: KubeObject): Coverage => {
+    const podSelector = selector(policy);
+    if (podSelector === null) return 'neither';
+    return computeVersionCoverage((podLabels) => matchesLabelSelector(podSelector, podLabels), coverageTargets.pods);
+  };
+  const policies = getListedObjects(context, type).map((object) => ({ object, coverage: getCoverage(object) }));
+  checkSingleVersionPolicies(report, 'mesh-policy-mismatch', target, type.kind, policies, consequence);
+  checkStableOnlyServicePolicies(context, report, { type, consequence });
 };
 
-export const meshPoliciesCheck: ClusterCheck = {
+export const meshPoliciesCheck = defineRule({
   name: 'mesh-policies',
-  reads: ({ target }, cache) => [
-    ...[DESTINATION_RULE, ...MESH_POLICY_KINDS.map(({ type }) => type)].map((type) =>
-      createListRef(type, target.namespace),
-    ),
-    ...listServiceProfileReads(cache, target),
-    ...listMiddlewareReads(target),
-    ...listKumaReads(target),
-    ...listConsulReads(target),
+  lists: [
+    { kind: COPIED_RESOURCE_KINDS.DestinationRule, why: MESH_POLICY_PURPOSE },
+    ...MESH_POLICY_KINDS.map(({ type }) => ({ kind: type, why: MESH_POLICY_PURPOSE })),
+    ...LINKERD_LISTS,
+    ...KUMA_LISTS,
+    ...CONSUL_LISTS,
   ],
-  permissions: [
-    ...[DESTINATION_RULE, ...MESH_POLICY_KINDS.map(({ type }) => type)].map((type) =>
-      buildOptionalListPermission(type, 'detect mesh policies that do not cover the canary'),
-    ),
-    buildOptionalListPermission(SERVICE_PROFILE, 'detect Linkerd ServiceProfiles that override the route'),
-    buildOptionalListPermission(TRAEFIK_MIDDLEWARE, 'detect headers that bypass the canary'),
-    ...KUMA_PERMISSIONS,
-    ...CONSUL_PERMISSIONS,
-  ],
-  find: ({ target }, cache) => [
-    ...checkDestinationRules(cache, target),
-    ...MESH_POLICY_KINDS.flatMap((policy) => checkMeshPolicyCoverage(cache, target, policy)),
-    ...checkLinkerdServiceProfiles(cache, target),
-    ...checkMeshAppliesRoutes(cache, target),
-    ...checkLinkerdOverrideMiddlewares(cache, target),
-    ...checkKumaPolicies(cache, target),
-    ...checkConsulConfigEntries(cache, target),
-  ],
-};
+  check: (context, report) => {
+    checkDestinationRules(context, report);
+    for (const policyKind of MESH_POLICY_KINDS) checkMeshPolicyCoverage(context, report, policyKind);
+    checkLinkerdServiceProfiles(context, report);
+    checkMeshAppliesRoutes(context, report);
+    checkLinkerdOverrideMiddlewares(context, report);
+    checkKumaPolicies(context, report);
+    checkConsulConfigEntries(context, report);
+  },
+});

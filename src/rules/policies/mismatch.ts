@@ -1,10 +1,9 @@
-// Builds findings about policies that cover only one of the two versions.
+// Reports findings about policies that cover only one of the two versions.
 
-import type { RuleId } from '../../findings/catalog/index.ts';
-import { createFinding, type Finding } from '../../findings/finding.ts';
+import { RULE_CATALOG, type RuleId } from '../../findings/catalog/index.ts';
+import type { Finding } from '../../findings/finding.ts';
 import { findCopiedKind } from '../../kube/objects/copied-kinds.ts';
 import {
-  getApiGroup,
   getCachedObject,
   type KubeObject,
   type ObjectCache,
@@ -23,6 +22,7 @@ import {
 } from '../../workloads/deployment/canary/copied-policies.ts';
 import { type Coverage, getPodLabelsByVersion } from '../../workloads/deployment/canary/coverage.ts';
 import { getServiceRef } from '../../workloads/deployment/canary/version-objects.ts';
+import type { ReportFinding } from '../define-rule.ts';
 
 /**
  * Returns the pod labels, Service labels and hosts by which a policy can select each version. Returns null if stable
@@ -68,70 +68,72 @@ export interface PolicyMismatch {
   /** The effect of the mismatch, such as "ingress to the canary would be unrestricted". */
   readonly consequence: string;
   readonly advice: string;
+  /** Overrides the severity from the rule catalog. */
+  readonly severity?: Finding['severity'];
 }
 
-/** Builds the finding for a policy mismatch. If it is an error, the user can allow it with `KIND/NAME`. */
-export const buildPolicyMismatchFinding = (
+/** Reports a policy mismatch. If the rule is an error, the user can allow it with `KIND/NAME`. */
+export const reportPolicyMismatch = (
+  report: ReportFinding,
   rule: RuleId,
-  target: Target,
-  { kind, name, fact, consequence, advice }: PolicyMismatch,
-): Finding => {
-  const where = `${kind} ${target.namespace}/${name}`;
-  const mismatchFinding = createFinding(rule, where, `${where} ${fact}: ${consequence}.`, advice);
-  return mismatchFinding.severity === 'error' ? { ...mismatchFinding, allow: `${kind}/${name}` } : mismatchFinding;
+  { namespace }: Pick<Target, 'namespace'>,
+  { kind, name, fact, consequence, ...details }: PolicyMismatch,
+): void => {
+  const where = `${kind} ${namespace}/${name}`;
+  const allowance = RULE_CATALOG[rule].severity === 'error' ? { allow: `${kind}/${name}` } : {};
+  report(rule, { where, message: `${where} ${fact}: ${consequence}.`, ...details, ...allowance });
 };
 
 /** The advice names RBAC, because the policy is copied by default if the permissions are granted. */
 export const formatCopyPermissionAdvice = (kind: string): string =>
   `Missing RBAC permissions to copy it for the canary. Grant get, list, create, patch and delete on ${kind} objects.`;
 
-/** Builds the finding for a policy that selects the pods of only one version. */
-export const buildSingleVersionPolicyFinding = (
-  rule: RuleId,
+/** Describes a policy that selects the pods of only one version. `consequence` applies if that version is stable. */
+export const describeSingleVersionPolicy = (
   target: Target,
   kind: string,
   name: string,
   coverage: Exclude<Coverage, 'both' | 'neither'>,
   consequence: string,
-): Finding =>
-  coverage === 'stable'
-    ? buildPolicyMismatchFinding(rule, target, {
-        kind,
-        name,
-        fact: `selects the pods of Deployment ${target.deployment} but not the canary's`,
-        consequence,
-        advice: isCopyableKind(kind)
-          ? formatCopyPermissionAdvice(kind)
-          : `Select by labels that both versions have${describeCanaryLabels(target)}.`,
-      })
-    : buildPolicyMismatchFinding(rule, target, {
-        kind,
-        name,
-        fact: `selects the canary's pods but not those of Deployment ${target.deployment}`,
-        consequence: 'the two versions would run under different policies',
-        advice: `Change its selector to match both versions or neither${describeCanaryLabels(target)}.`,
-      });
+): PolicyMismatch => {
+  if (coverage === 'canary')
+    return {
+      kind,
+      name,
+      fact: `selects the canary's pods but not those of Deployment ${target.deployment}`,
+      consequence: 'the two versions would run under different policies',
+      advice: `Change its selector to match both versions or neither${describeCanaryLabels(target)}.`,
+    };
+  return {
+    kind,
+    name,
+    fact: `selects the pods of Deployment ${target.deployment} but not the canary's`,
+    consequence,
+    advice: isCopyableKind(kind)
+      ? formatCopyPermissionAdvice(kind)
+      : `Select by labels that both versions have${describeCanaryLabels(target)}.`,
+  };
+};
 
 /** Reports policies that cover only one version, unless the other version has an equivalent policy or gets a copy. */
 export const checkSingleVersionPolicies = (
+  report: ReportFinding,
   rule: RuleId,
   target: Target,
   kind: string,
   policies: readonly { readonly object: KubeObject; readonly coverage: Coverage }[],
   consequence: string,
-): readonly Finding[] => {
-  const singleVersionPolicies = policies.flatMap(({ object, coverage }) =>
-    coverage === 'stable' || coverage === 'canary' ? [{ object, coverage }] : [],
-  );
-  const hasCounterpart = (policy: KubeObject, version: Coverage): boolean =>
-    singleVersionPolicies.some(
-      ({ object, coverage }) => coverage !== version && areSamePolicyExceptSelector(policy, object),
+): void => {
+  for (const { object, coverage } of policies) {
+    if (coverage === 'both' || coverage === 'neither') continue;
+    const otherVersion = coverage === 'stable' ? 'canary' : 'stable';
+    const hasCounterpart = policies.some(
+      (other) => other.coverage === otherVersion && areSamePolicyExceptSelector(object, other.object),
     );
-  return singleVersionPolicies
-    .filter(({ object, coverage }) => !hasCounterpart(object, coverage) && !hasCanaryCopy(target, object))
-    .map(({ object, coverage }) =>
-      buildSingleVersionPolicyFinding(rule, target, kind, object.metadata.name, coverage, consequence),
-    );
+    if (hasCounterpart || hasCanaryCopy(target, object)) continue;
+    const mismatch = describeSingleVersionPolicy(target, kind, object.metadata.name, coverage, consequence);
+    reportPolicyMismatch(report, rule, target, mismatch);
+  }
 };
 
 export const defineResourceKind = (apiVersion: string, kind: string, plural: string): ResourceKind => ({
@@ -145,11 +147,3 @@ export interface PolicyKind {
   readonly type: ResourceKind;
   readonly consequence: string;
 }
-
-export const buildOptionalListPermission = (type: ResourceKind, why: string) => ({
-  group: getApiGroup(type),
-  resource: type.plural,
-  verbs: [],
-  optional: ['list'],
-  why,
-});

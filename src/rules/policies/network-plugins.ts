@@ -1,16 +1,15 @@
-import { createFinding, type Finding } from '../../findings/finding.ts';
 import { COPIED_RESOURCE_KINDS } from '../../kube/objects/copied-kinds.ts';
-import { createListRef, getCachedList, type ObjectCache, type ResourceKind } from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
-import type { ClusterCheck } from '../../ports/rule.ts';
+import type { ResourceKind } from '../../kube/objects/objects.ts';
 import { asRecord, asString } from '../../util/shape.ts';
+import type { CoverageTargets } from '../../workloads/deployment/canary/copied-policies.ts';
 import { computeVersionCoverage } from '../../workloads/deployment/canary/coverage.ts';
 import { getCiliumPolicyCoverage } from '../../workloads/deployment/canary/network-policies.ts';
+import { type CheckContext, defineRule, getListedObjects, type ReportFinding } from '../define-rule.ts';
 import {
-  buildOptionalListPermission,
-  buildSingleVersionPolicyFinding,
   checkSingleVersionPolicies,
+  describeSingleVersionPolicy,
   getCoverageTargets,
+  reportPolicyMismatch,
 } from './mismatch.ts';
 
 type Labels = Readonly<Record<string, string>>;
@@ -135,64 +134,62 @@ const CALICO_POLICY_KINDS: readonly ResourceKind[] = [
  */
 const CALICO_POLICY_NAME = 'CalicoNetworkPolicy';
 
-const checkCiliumPolicies = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  const coverageTargets = getCoverageTargets(cache, target);
-  if (coverageTargets === null) return [];
-  return checkSingleVersionPolicies(
+const checkCiliumPolicies = (context: CheckContext, report: ReportFinding, { pods }: CoverageTargets): void => {
+  const type = COPIED_RESOURCE_KINDS.CiliumNetworkPolicy;
+  const policies = getListedObjects(context, type).map((object) => ({
+    object,
+    coverage: getCiliumPolicyCoverage(object, pods),
+  }));
+  checkSingleVersionPolicies(
+    report,
     'network-policy-mismatch',
-    target,
-    COPIED_RESOURCE_KINDS.CiliumNetworkPolicy.kind,
-    getCachedList(cache, createListRef(COPIED_RESOURCE_KINDS.CiliumNetworkPolicy, target.namespace)).map((object) => ({
-      object,
-      coverage: getCiliumPolicyCoverage(object, coverageTargets.pods),
-    })),
+    context.target,
+    type.kind,
+    policies,
     NETWORK_ACCESS_CONSEQUENCE,
   );
 };
 
-const buildUnparsedSelectorFinding = (target: Target, name: string): Finding =>
-  createFinding(
-    'calico-selector-unknown',
-    `${CALICO_POLICY_NAME} ${target.namespace}/${name}`,
-    `Could not parse the selector of Calico NetworkPolicy ${target.namespace}/${name}, so it is unknown whether the policy covers the canary.`,
-  );
-
-const checkCalicoPolicies = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  const coverageTargets = getCoverageTargets(cache, target);
-  if (coverageTargets === null) return [];
-  const listedPolicies = CALICO_POLICY_KINDS.flatMap((type) =>
-    getCachedList(cache, createListRef(type, target.namespace)),
-  );
-  const policies = [...new Map(listedPolicies.map((policy) => [policy.metadata.name, policy])).values()];
-  return policies.flatMap((policy) => {
-    const { name } = policy.metadata;
-    const test = parseCalicoSelector(asString(asRecord(policy['spec'])['selector']) ?? '');
-    if (test === null) return [buildUnparsedSelectorFinding(target, name)];
-    // Calico adds these labels to every pod, and selectors can match them. They are the same for both versions.
-    const implicitLabels = { 'projectcalico.org/namespace': target.namespace, 'projectcalico.org/orchestrator': 'k8s' };
-    const coverage = computeVersionCoverage((labels) => test({ ...labels, ...implicitLabels }), coverageTargets.pods);
-    return coverage === 'stable' || coverage === 'canary'
-      ? [
-          buildSingleVersionPolicyFinding(
-            'network-policy-mismatch',
-            target,
-            CALICO_POLICY_NAME,
-            name,
-            coverage,
-            NETWORK_ACCESS_CONSEQUENCE,
-          ),
-        ]
-      : [];
-  });
+const checkCalicoPolicies = (context: CheckContext, report: ReportFinding, { pods }: CoverageTargets): void => {
+  const { target } = context;
+  const listedPolicies = CALICO_POLICY_KINDS.flatMap((type) => getListedObjects(context, type));
+  const policiesByName = new Map(listedPolicies.map((policy) => [policy.metadata.name, policy]));
+  // Calico adds these labels to every pod, and selectors can match them. They are the same for both versions.
+  const implicitLabels = { 'projectcalico.org/namespace': target.namespace, 'projectcalico.org/orchestrator': 'k8s' };
+  for (const [name, policy] of policiesByName) {
+    const selectsLabels = parseCalicoSelector(asString(asRecord(policy['spec'])['selector']) ?? '');
+    if (selectsLabels === null) {
+      report('calico-selector-unknown', {
+        where: `${CALICO_POLICY_NAME} ${target.namespace}/${name}`,
+        message: `Could not parse the selector of Calico NetworkPolicy ${target.namespace}/${name}, so it is unknown whether the policy covers the canary.`,
+      });
+      continue;
+    }
+    const coverage = computeVersionCoverage((labels) => selectsLabels({ ...labels, ...implicitLabels }), pods);
+    if (coverage === 'both' || coverage === 'neither') continue;
+    const mismatch = describeSingleVersionPolicy(
+      target,
+      CALICO_POLICY_NAME,
+      name,
+      coverage,
+      NETWORK_ACCESS_CONSEQUENCE,
+    );
+    reportPolicyMismatch(report, 'network-policy-mismatch', target, mismatch);
+  }
 };
 
 const NETWORK_PLUGIN_KINDS = [COPIED_RESOURCE_KINDS.CiliumNetworkPolicy, ...CALICO_POLICY_KINDS];
 
-export const networkPluginsCheck: ClusterCheck = {
+export const networkPluginsCheck = defineRule({
   name: 'network-plugins',
-  reads: ({ target }) => NETWORK_PLUGIN_KINDS.map((type) => createListRef(type, target.namespace)),
-  permissions: NETWORK_PLUGIN_KINDS.map((type) =>
-    buildOptionalListPermission(type, 'detect Cilium and Calico policies that do not cover the canary'),
-  ),
-  find: ({ target }, cache) => [...checkCiliumPolicies(cache, target), ...checkCalicoPolicies(cache, target)],
-};
+  lists: NETWORK_PLUGIN_KINDS.map((kind) => ({
+    kind,
+    why: 'detect Cilium and Calico policies that do not cover the canary',
+  })),
+  check: (context, report) => {
+    const coverageTargets = getCoverageTargets(context.cache, context.target);
+    if (coverageTargets === null) return;
+    checkCiliumPolicies(context, report, coverageTargets);
+    checkCalicoPolicies(context, report, coverageTargets);
+  },
+});

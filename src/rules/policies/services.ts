@@ -1,5 +1,5 @@
 // Detects gateway policies and backend settings that apply only to stable's Service.
-import type { Finding } from '../../findings/finding.ts';
+
 import { COPIED_RESOURCE_KINDS, findCopiedKind } from '../../kube/objects/copied-kinds.ts';
 import {
   createListRef,
@@ -19,29 +19,25 @@ import {
 } from '../../kube/objects/traefik-balancers.ts';
 import type { Target } from '../../model/plan.ts';
 import { getWorkloadKind } from '../../model/workload-kind.ts';
-import type { ClusterCheck } from '../../ports/rule.ts';
 import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
 import { listPolicyTargetServices } from '../../workloads/deployment/canary/copied-policies.ts';
 import { getServiceRef } from '../../workloads/deployment/canary/version-objects.ts';
 import { matchesLabelSelector } from '../../workloads/deployment/read/selectors.ts';
 import { asRecordArray, parseKubeLabelSelector } from '../../workloads/deployment/read/shape.ts';
+import { type CheckContext, defineRule, getListedObjects, type ReportFinding } from '../define-rule.ts';
 import {
-  buildOptionalListPermission,
-  buildPolicyMismatchFinding,
   defineResourceKind,
   formatCopyPermissionAdvice,
   hasCanaryCopy,
   type PolicyKind,
+  reportPolicyMismatch,
 } from './mismatch.ts';
 
-/**
- * Envoy Gateway puts all backends of a rule into one Envoy cluster, with their weights as locality weights. From 1.5.0,
- * Maglev hashing ignores those weights, so traffic is split by pod count. A backend with filters gets its own cluster
- * and keeps its weight.
- * See https://github.com/envoyproxy/gateway at v1.9.0: internal/xds/translator/cluster.go (buildXdsCluster,
- * ConsistentHash), internal/ir/xds.go (NeedsClusterPerSetting); https://github.com/envoyproxy/gateway/issues/9775
- */
-const BACKEND_TRAFFIC_POLICY_KIND = 'BackendTrafficPolicy';
+const BACKEND_TRAFFIC_POLICY = defineResourceKind(
+  'gateway.envoyproxy.io/v1alpha1',
+  'BackendTrafficPolicy',
+  'backendtrafficpolicies',
+);
 const GATEWAY_API_GROUP = 'gateway.networking.k8s.io';
 
 const usesConsistentHash = ({ spec }: KubeObject): boolean => {
@@ -99,13 +95,13 @@ const pickMostSpecificPolicies = (levels: readonly (readonly KubeObject[])[]): r
 const selectGatewayPolicies = (
   policies: readonly KubeObject[],
   { name, sectionName }: UnknownRecord,
-): readonly KubeObject[] =>
-  sectionName === undefined
-    ? selectPoliciesByTargetRef(policies, 'Gateway', name, () => true)
-    : pickMostSpecificPolicies([
-        selectPoliciesByTargetRef(policies, 'Gateway', name, (section) => section === sectionName),
-        selectPoliciesByTargetRef(policies, 'Gateway', name, targetsWholeObject),
-      ]);
+): readonly KubeObject[] => {
+  if (sectionName === undefined) return selectPoliciesByTargetRef(policies, 'Gateway', name, () => true);
+  return pickMostSpecificPolicies([
+    selectPoliciesByTargetRef(policies, 'Gateway', name, (section) => section === sectionName),
+    selectPoliciesByTargetRef(policies, 'Gateway', name, targetsWholeObject),
+  ]);
+};
 
 /**
  * Selects the policies that apply to a route rule. The order of precedence is rule, route, listener, Gateway (Envoy
@@ -143,16 +139,22 @@ const listRulesSharingEnvoyCluster = (spec: UnknownRecord, { service }: Target):
       );
     });
 
-const checkEnvoyGatewayConsistentHash = (
-  cache: ObjectCache,
-  target: Target,
-  policies: readonly KubeObject[],
-): readonly Finding[] =>
-  target.routes.flatMap((ref) => {
-    const { namespace } = target;
-    if (getApiGroup(ref) !== GATEWAY_API_GROUP || ref.namespace !== namespace) return [];
+/**
+ * Reports consistent hashing that makes Envoy Gateway ignore weights. It puts all backends of a rule into one Envoy
+ * cluster, with their weights as locality weights. From 1.5.0, Maglev hashing ignores those weights, so traffic is
+ * split by pod count. A backend with filters gets its own cluster and keeps its weight.
+ * See https://github.com/envoyproxy/gateway at v1.9.0: internal/xds/translator/cluster.go (buildXdsCluster,
+ * ConsistentHash), internal/ir/xds.go (NeedsClusterPerSetting); https://github.com/envoyproxy/gateway/issues/9775
+ */
+const checkEnvoyGatewayConsistentHash = (context: CheckContext, report: ReportFinding): void => {
+  const { cache, target } = context;
+  const { namespace } = target;
+  const policies = getListedObjects(context, BACKEND_TRAFFIC_POLICY);
+  for (const ref of target.routes) {
+    if (getApiGroup(ref) !== GATEWAY_API_GROUP || ref.namespace !== namespace) continue;
     const route = getCachedObject(cache, ref);
-    const [spec, labels] = [asRecord(route?.['spec']), route?.metadata.labels ?? {}];
+    const spec = asRecord(route?.['spec']);
+    const labels = route?.metadata.labels ?? {};
     const parents = asArray(spec['parentRefs'])
       .map(asRecord)
       .filter(
@@ -161,17 +163,19 @@ const checkEnvoyGatewayConsistentHash = (
     const effectivePolicies = listRulesSharingEnvoyCluster(spec, target).flatMap((rule) =>
       selectEffectivePolicies(ref, labels, rule, parents, policies),
     );
-    return [...new Set(effectivePolicies)].filter(usesConsistentHash).map(({ metadata: { name } }) =>
-      buildPolicyMismatchFinding('envoy-gateway-consistent-hash', target, {
-        kind: BACKEND_TRAFFIC_POLICY_KIND,
-        name,
+    for (const policy of new Set(effectivePolicies)) {
+      if (!usesConsistentHash(policy)) continue;
+      reportPolicyMismatch(report, 'envoy-gateway-consistent-hash', target, {
+        kind: BACKEND_TRAFFIC_POLICY.kind,
+        name: policy.metadata.name,
         fact: `has loadBalancer.type ConsistentHash for ${ref.kind} ${ref.name}`,
         consequence:
           'Envoy Gateway 1.5 and later then ignore weights, so with 3 stable pods, one canary pod would get 25% instead of 5%',
         advice: `Use another load balancer type during the release, or add a filter (such as a RequestHeaderModifier) to the backend of ${ref.kind} ${ref.name}. With a filter, each version is a separate Envoy cluster and weights apply.`,
-      }),
-    );
-  });
+      });
+    }
+  }
+};
 
 const GLOO_UPSTREAM = { apiVersion: 'gloo.solo.io/v1', kind: 'Upstream', plural: 'upstreams' };
 const UPSTREAM_CONFIG_ANNOTATION = 'gloo.solo.io/upstream_config';
@@ -204,7 +208,8 @@ const collectUpstreamRefs = (value: unknown): readonly UnknownRecord[] => {
   if (Array.isArray(value)) return value.flatMap(collectUpstreamRefs);
   if (!isRecord(value)) return [];
   const { upstream } = value;
-  return [...(isRecord(upstream) ? [upstream] : []), ...Object.values(value).flatMap(collectUpstreamRefs)];
+  const nestedRefs = Object.values(value).flatMap(collectUpstreamRefs);
+  return isRecord(upstream) ? [upstream, ...nestedRefs] : nestedRefs;
 };
 
 /** Lists the discovered Gloo Upstreams that the routes use for stable, which have names such as `shop-checkout-80`. */
@@ -214,17 +219,19 @@ const listStableUpstreamRefs = (
 ): readonly ListRef[] => {
   if (router !== 'gloo') return [];
   const upstreamRefs = routes.flatMap((ref) => collectUpstreamRefs(getCachedObject(cache, ref)?.['spec']));
-  return upstreamRefs.flatMap((upstream) => {
-    const [name, upstreamNamespace] = [asString(upstream['name']) ?? '', asString(upstream['namespace'])];
+  const listRefs: ListRef[] = [];
+  for (const upstream of upstreamRefs) {
+    const name = asString(upstream['name']) ?? '';
+    const upstreamNamespace = asString(upstream['namespace']);
     const isStableUpstream = /^[0-9]+$/.test(name.replace(`${namespace}-${service}-`, ''));
-    return upstreamNamespace === null || !isStableUpstream
-      ? []
-      : [{ ...createListRef(GLOO_UPSTREAM, upstreamNamespace), fieldSelector: `metadata.name=${name}` }];
-  });
+    if (upstreamNamespace === null || !isStableUpstream) continue;
+    listRefs.push({ ...createListRef(GLOO_UPSTREAM, upstreamNamespace), fieldSelector: `metadata.name=${name}` });
+  }
+  return listRefs;
 };
 
 /** Upstreams are usually in Gloo's namespace, which the rollout's Role does not cover. See docs/routers/gloo.md. */
-const listGlooUpstreamReads = (cache: ObjectCache, target: Target): readonly ListRef[] =>
+const listGlooUpstreamReads = ({ cache, target }: CheckContext): readonly ListRef[] =>
   target.canaryService === null || getWorkloadKind(target).canary === 'borrowed'
     ? []
     : listStableUpstreamRefs(cache, target);
@@ -245,33 +252,29 @@ const isSettingDerivedFromService = (service: KubeObject | null, field: string):
   );
 };
 
-const buildUpstreamSettingsFinding = (target: Target, name: string, fields: readonly string[]): Finding => {
-  const finding = buildPolicyMismatchFinding('gloo-upstream-settings', target, {
-    kind: GLOO_UPSTREAM.kind,
-    name,
-    fact: `was created by discovery, and ${fields.join(', ')} was added to it manually`,
-    consequence: "the canary's discovered Upstream would lack these settings, so requests to the canary could fail",
-    advice: `Put the same settings, as JSON, in the \`${UPSTREAM_CONFIG_ANNOTATION}\` annotation of Service ${target.service}. The canary's Service inherits it.`,
-  });
-  return fields.some((field) => ESSENTIAL_UPSTREAM_FIELDS.includes(field))
-    ? finding
-    : { ...finding, severity: 'warning' };
-};
+const isUpstreamFieldSet = (value: unknown): boolean => value != null && !(Array.isArray(value) && value.length === 0);
 
 /** Reports settings of stable's Gloo Upstream that the canary's Upstream would lack. */
-const checkGlooUpstreamSettings = (cache: ObjectCache, target: Target): readonly Finding[] => {
+const checkGlooUpstreamSettings = (context: CheckContext, report: ReportFinding): void => {
+  const { cache, target } = context;
   const service = target.service === null ? null : getCachedObject(cache, getServiceRef(target, target.service));
-  return listGlooUpstreamReads(cache, target)
-    .flatMap((ref) => getCachedList(cache, ref).map((upstream) => ({ upstream, home: ref.namespace })))
-    .flatMap(({ upstream: { metadata, spec }, home }) => {
-      const isSet = (value: unknown): boolean => value != null && !(Array.isArray(value) && value.length === 0);
+  for (const upstreamList of listGlooUpstreamReads(context)) {
+    for (const { metadata, spec } of getCachedList(cache, upstreamList)) {
       const fields = MANUAL_UPSTREAM_FIELDS.filter(
-        (field) => isSet(asRecord(spec)[field]) && !isSettingDerivedFromService(service, field),
+        (field) => isUpstreamFieldSet(asRecord(spec)[field]) && !isSettingDerivedFromService(service, field),
       );
-      return fields.length === 0
-        ? []
-        : [buildUpstreamSettingsFinding({ ...target, namespace: home }, metadata.name, fields)];
-    });
+      if (fields.length === 0) continue;
+      const hasEssentialField = fields.some((field) => ESSENTIAL_UPSTREAM_FIELDS.includes(field));
+      reportPolicyMismatch(report, 'gloo-upstream-settings', upstreamList, {
+        kind: GLOO_UPSTREAM.kind,
+        name: metadata.name,
+        fact: `was created by discovery, and ${fields.join(', ')} was added to it manually`,
+        consequence: "the canary's discovered Upstream would lack these settings, so requests to the canary could fail",
+        advice: `Put the same settings, as JSON, in the \`${UPSTREAM_CONFIG_ANNOTATION}\` annotation of Service ${target.service}. The canary's Service inherits it.`,
+        ...(hasEssentialField ? {} : { severity: 'warning' }),
+      });
+    }
+  }
 };
 
 const defineTraefikKind = (kind: string, plural: string): ResourceKind =>
@@ -329,49 +332,37 @@ const selectStableServiceEntries = (
  * (github.com/traefik/traefik v3.7.10, pkg/provider/kubernetes/crd/kubernetes_http.go: buildServicesLB,
  * fullServiceName).
  */
-export const checkTraefikSharedBalancers = (cache: ObjectCache, target: Target): readonly Finding[] => {
+export const checkTraefikSharedBalancers = (context: CheckContext, report: ReportFinding): void => {
+  const { cache, target } = context;
   const rolloutRoutes = target.routes
     .filter(({ kind, apiVersion }) => kind === INGRESS_ROUTE.kind && apiVersion === INGRESS_ROUTE.apiVersion)
     .flatMap((ref) => getCachedObject(cache, ref) ?? []);
   const isRolloutRoute = ({ kind, metadata }: KubeObject): boolean =>
     kind === INGRESS_ROUTE.kind && rolloutRoutes.some((route) => route.metadata.name === metadata.name);
-  const traefikObjects = [INGRESS_ROUTE, TRAEFIK_SERVICE].flatMap((type) =>
-    getCachedList(cache, createListRef(type, target.namespace)),
-  );
-  return rolloutRoutes.flatMap((route) => {
+  const traefikObjects = [INGRESS_ROUTE, TRAEFIK_SERVICE].flatMap((type) => getListedObjects(context, type));
+  for (const route of rolloutRoutes) {
     const soleEntries = selectStableServiceEntries(listSoleServiceEntries(route), target);
-    const siblings = traefikObjects.filter(
-      ({ kind, metadata }) => kind !== route.kind || metadata.name !== route.metadata.name,
-    );
-    return siblings.flatMap((other) => {
-      const entries = selectStableServiceEntries(
-        [...listSharedBalancerEntries(other), ...(isRolloutRoute(other) ? listSoleServiceEntries(other) : [])],
-        target,
-      );
+    for (const other of traefikObjects) {
+      if (other.kind === route.kind && other.metadata.name === route.metadata.name) continue;
+      const otherEntries = [...listSharedBalancerEntries(other)];
+      if (isRolloutRoute(other)) otherEntries.push(...listSoleServiceEntries(other));
+      const otherStableEntries = selectStableServiceEntries(otherEntries, target);
       const fields = soleEntries.flatMap((soleEntry) =>
-        entries
+        otherStableEntries
           .filter((entry) => isSameTraefikPort(soleEntry, entry))
           .flatMap((entry) => listDifferingBalancerSettings(soleEntry, entry)),
       );
-      if (fields.length === 0) return [];
-      return [
-        buildPolicyMismatchFinding('traefik-shared-balancer', target, {
-          kind: other.kind,
-          name: other.metadata.name,
-          fact: `reaches Service ${target.service} with a different ${[...new Set(fields)].join(', ')} than IngressRoute ${route.metadata.name}`,
-          consequence: "during the rollout, Traefik would apply one route's settings to both",
-          advice: BALANCER_CONFLICT_ADVICE,
-        }),
-      ];
-    });
-  });
+      if (fields.length === 0) continue;
+      reportPolicyMismatch(report, 'traefik-shared-balancer', target, {
+        kind: other.kind,
+        name: other.metadata.name,
+        fact: `reaches Service ${target.service} with a different ${[...new Set(fields)].join(', ')} than IngressRoute ${route.metadata.name}`,
+        consequence: "during the rollout, Traefik would apply one route's settings to both",
+        advice: BALANCER_CONFLICT_ADVICE,
+      });
+    }
+  }
 };
-
-const BACKEND_TRAFFIC_POLICY = defineResourceKind(
-  'gateway.envoyproxy.io/v1alpha1',
-  'BackendTrafficPolicy',
-  'backendtrafficpolicies',
-);
 
 const SETTINGS_CONSEQUENCE = 'the canary would receive traffic with different settings than stable';
 const HEALTH_CHECK_CONSEQUENCE =
@@ -433,63 +424,44 @@ const SERVICE_POLICY_KINDS: readonly PolicyKind[] = [
  * a copy.
  */
 export const checkStableOnlyServicePolicies = (
-  target: Target,
-  policies: readonly KubeObject[],
-  type: ResourceKind,
-  consequence: string,
-): readonly Finding[] => {
-  const copiedKind = findCopiedKind(type);
+  context: CheckContext,
+  report: ReportFinding,
+  { type, consequence }: PolicyKind,
+): void => {
+  const { target } = context;
   const { service, canaryService, namespace } = target;
-  if (service === null || canaryService === null || target.selectors !== undefined) return [];
-  const isAttachedTo = (name: string) => (policy: KubeObject) =>
+  if (service === null || canaryService === null || target.selectors !== undefined) return;
+  const policies = getListedObjects(context, type);
+  const isAttachedTo = (policy: KubeObject, name: string): boolean =>
     listPolicyTargetServices(policy, namespace).includes(name);
-  if (policies.some(isAttachedTo(canaryService))) return [];
+  if (policies.some((policy) => isAttachedTo(policy, canaryService))) return;
+  const copiedKind = findCopiedKind(type);
   const attachAdvice = `Attach one to Service ${canaryService} too. It can reference the Service before the Service exists.`;
-  const stableOnlyPolicies = policies.filter(
-    (policy) => isAttachedTo(service)(policy) && !hasCanaryCopy(target, policy),
-  );
-  return stableOnlyPolicies.map(({ metadata }) =>
-    buildPolicyMismatchFinding('service-policy-mismatch', target, {
+  for (const policy of policies) {
+    if (!isAttachedTo(policy, service) || hasCanaryCopy(target, policy)) continue;
+    reportPolicyMismatch(report, 'service-policy-mismatch', target, {
       kind: type.kind,
-      name: metadata.name,
+      name: policy.metadata.name,
       fact: `is attached to Service ${service}, and the canary's Service has no equivalent`,
       consequence,
       advice: copiedKind === null ? attachAdvice : `${attachAdvice} ${formatCopyPermissionAdvice(copiedKind)}`,
-    }),
-  );
+    });
+  }
 };
 
-const createServicePolicyChecker =
-  (cache: ObjectCache, target: Target) =>
-  ({ type: kind, consequence }: PolicyKind): readonly Finding[] =>
-    checkStableOnlyServicePolicies(
-      target,
-      getCachedList(cache, createListRef(kind, target.namespace)),
-      kind,
-      consequence,
-    );
-
-export const gatewayPoliciesCheck: ClusterCheck = {
+export const gatewayPoliciesCheck = defineRule({
   name: 'gateway-policies',
-  reads: ({ target }, cache) =>
-    target.canaryService === null
-      ? []
-      : [
-          ...SERVICE_POLICY_KINDS.map((policyKind) => createListRef(policyKind.type, target.namespace)),
-          ...listGlooUpstreamReads(cache, target),
-        ],
-  permissions: SERVICE_POLICY_KINDS.map((policyKind) =>
-    buildOptionalListPermission(policyKind.type, 'detect gateway policies that do not cover the canary'),
-  ),
-  find: ({ target }, cache) => [
-    ...SERVICE_POLICY_KINDS.flatMap(createServicePolicyChecker(cache, target)),
-    ...checkEnvoyGatewayConsistentHash(
-      cache,
-      target,
-      getCachedList(cache, createListRef(BACKEND_TRAFFIC_POLICY, target.namespace)),
-    ),
-    ...checkGlooUpstreamSettings(cache, target),
+  lists: SERVICE_POLICY_KINDS.map(({ type }) => ({
+    kind: type,
+    why: 'detect gateway policies that do not cover the canary',
+    when: ({ target }) => target.canaryService !== null,
+  })),
+  extraReads: listGlooUpstreamReads,
+  check: (context, report) => {
+    for (const policyKind of SERVICE_POLICY_KINDS) checkStableOnlyServicePolicies(context, report, policyKind);
+    checkEnvoyGatewayConsistentHash(context, report);
+    checkGlooUpstreamSettings(context, report);
     // This check uses the Traefik objects that the bypass-route check lists.
-    ...checkTraefikSharedBalancers(cache, target),
-  ],
-};
+    checkTraefikSharedBalancers(context, report);
+  },
+});

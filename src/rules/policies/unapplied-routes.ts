@@ -1,19 +1,9 @@
 // Detects cases in which a mesh does not apply a route or a DestinationRule to the canary as it does to stable's
 // Service.
-import { createFinding, type Finding } from '../../findings/finding.ts';
+
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import { COPIED_RESOURCE_KINDS } from '../../kube/objects/copied-kinds.ts';
-import {
-  createListRef,
-  formatObjectRef,
-  getCachedList,
-  getCachedObject,
-  type KubeObject,
-  type ListRef,
-  type ObjectCache,
-  SERVICE,
-  toCacheKey,
-} from '../../kube/objects/objects.ts';
+import { formatObjectRef, getCachedObject, type KubeObject, SERVICE } from '../../kube/objects/objects.ts';
 import { parseServiceHost } from '../../kube/objects/service-host.ts';
 import type { Target } from '../../model/plan.ts';
 import { formatNameList } from '../../util/name-suggestions.ts';
@@ -23,8 +13,15 @@ import { findVersionDeployment } from '../../workloads/deployment/canary/version
 import { getServiceSelector, serviceSelectsLabels } from '../../workloads/deployment/read/selectors.ts';
 import { asRecordArray, toSanitizedLine } from '../../workloads/deployment/read/shape.ts';
 import { withReleasedTemplate } from '../../workloads/deployment/read/template.ts';
+import {
+  type CheckContext,
+  findListedObjects,
+  getListedObjects,
+  type ListedKind,
+  type ReportFinding,
+} from '../define-rule.ts';
 import { checkPoliciesCoverBothVersions } from './copied.ts';
-import { buildPolicyMismatchFinding, defineResourceKind } from './mismatch.ts';
+import { defineResourceKind, reportPolicyMismatch } from './mismatch.ts';
 
 /** Lists the VirtualService destinations that receive traffic. A route's only destination needs no weight. */
 const listActiveDestinations = (spec: unknown): readonly UnknownRecord[] =>
@@ -39,12 +36,10 @@ const listActiveDestinations = (spec: unknown): readonly UnknownRecord[] =>
  * it would appear to fix those errors until the release ends. This is only a warning, because DestinationRules in other
  * namespaces are not read.
  */
-const checkUndefinedSubsets = (
-  cache: ObjectCache,
-  { namespace, service, routes, router }: Target,
-): readonly Finding[] => {
-  const rules = cache.lists.get(toCacheKey(createListRef(COPIED_RESOURCE_KINDS.DestinationRule, namespace)));
-  if (router !== 'istio' || service === null || rules === undefined) return [];
+const checkUndefinedSubsets = (context: CheckContext, report: ReportFinding): void => {
+  const { namespace, service, routes, router } = context.target;
+  const rules = findListedObjects(context, COPIED_RESOURCE_KINDS.DestinationRule);
+  if (router !== 'istio' || service === null || rules === null) return;
   const isStableHost = (host: unknown): boolean => {
     const serviceHost = parseServiceHost(asString(host) ?? '', namespace);
     return serviceHost?.name === service && serviceHost.namespace === namespace;
@@ -52,46 +47,47 @@ const checkUndefinedSubsets = (
   const definedSubsets = rules
     .filter((rule) => canRuleHostMatchService(rule, service, namespace))
     .flatMap(({ spec }) => asArray(asRecord(spec)['subsets']).map((subset) => asRecord(subset)['name']));
-  return routes.flatMap((ref): readonly Finding[] => {
-    const missingSubsets = listActiveDestinations(getCachedObject(cache, ref)?.['spec']).flatMap(({ host, subset }) =>
-      subset && isStableHost(host) && !definedSubsets.includes(subset) ? [toSanitizedLine(String(subset))] : [],
-    );
-    if (missingSubsets.length === 0) return [];
+  for (const ref of routes) {
+    const missingSubsets = listActiveDestinations(getCachedObject(context.cache, ref)?.['spec'])
+      .filter(({ host, subset }) => subset && isStableHost(host) && !definedSubsets.includes(subset))
+      .map(({ subset }) => toSanitizedLine(String(subset)));
+    if (missingSubsets.length === 0) continue;
     const where = formatObjectRef(ref);
-    const message = `${where} routes to subset ${formatNameList([...new Set(missingSubsets)])} of Service ${service}, which no DestinationRule in namespace ${namespace} defines.`;
-    const advice =
-      'Unless a DestinationRule in another namespace defines it, these requests get a 503. Define the subset, or remove `subset`.';
-    return [createFinding('istio-undefined-subset', where, message, advice)];
-  });
+    report('istio-undefined-subset', {
+      where,
+      message: `${where} routes to subset ${formatNameList([...new Set(missingSubsets)])} of Service ${service}, which no DestinationRule in namespace ${namespace} defines.`,
+      advice:
+        'Unless a DestinationRule in another namespace defines it, these requests get a 503. Define the subset, or remove `subset`.',
+    });
+  }
 };
 
 /**
  * Promoting a pod template with different labels leaves a DestinationRule subset without pods, so requests to that
  * subset fail.
  */
-const checkSubsetsLosingPods = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  const stable = findVersionDeployment(cache, target, 'stable');
+const checkSubsetsLosingPods = (context: CheckContext, report: ReportFinding): void => {
+  const { cache, target } = context;
   const { service, namespace } = target;
-  if (stable === null || service === null || target.template === null) return [];
+  const stable = findVersionDeployment(cache, target, 'stable');
+  if (stable === null || service === null || target.template === null) return;
   const pods = {
     service,
     namespace,
     currentLabels: stable.labels,
     newLabels: withReleasedTemplate(stable, target).labels,
   };
-  return getCachedList(cache, createListRef(COPIED_RESOURCE_KINDS.DestinationRule, namespace)).flatMap((rule) => {
+  for (const rule of getListedObjects(context, COPIED_RESOURCE_KINDS.DestinationRule)) {
     const names = listSubsetsLosingPods(rule, pods).slice(0, 5).map(toSanitizedLine);
-    if (names.length === 0) return [];
-    return [
-      buildPolicyMismatchFinding('istio-subset-labels', target, {
-        kind: 'DestinationRule',
-        name: rule.metadata.name,
-        fact: `has ${names.length === 1 ? 'subset' : 'subsets'} ${names.join(', ')} matching stable's pod labels, but the new version has different labels`,
-        consequence: 'after promotion, requests that a VirtualService routes to that subset would get a 503',
-        advice: 'Select the subset by labels that both versions have.',
-      }),
-    ];
-  });
+    if (names.length === 0) continue;
+    reportPolicyMismatch(report, 'istio-subset-labels', target, {
+      kind: 'DestinationRule',
+      name: rule.metadata.name,
+      fact: `has ${names.length === 1 ? 'subset' : 'subsets'} ${names.join(', ')} matching stable's pod labels, but the new version has different labels`,
+      consequence: 'after promotion, requests that a VirtualService routes to that subset would get a 503',
+      advice: 'Select the subset by labels that both versions have.',
+    });
+  }
 };
 
 const hasConsistentHashPolicy = (holder: unknown): boolean => {
@@ -108,31 +104,30 @@ const pinsClientsByHash = ({ spec }: KubeObject): boolean =>
  * Istio's consistent hash picks a pod after the weights have picked the host (istio.io/api,
  * networking/v1alpha3/destination_rule.proto), so a client is pinned to one pod of each version.
  */
-const checkIstioConsistentHash = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  const { service, canaryService, namespace, router } = target;
-  if (router !== 'istio' || service === null || canaryService === null) return [];
-  return getCachedList(cache, createListRef(COPIED_RESOURCE_KINDS.DestinationRule, namespace))
-    .filter((rule) => canRuleHostMatchService(rule, service, namespace) && pinsClientsByHash(rule))
-    .map(({ metadata: { name } }) =>
-      createFinding(
-        'mesh-consistent-hash',
-        `DestinationRule ${namespace}/${name}`,
-        `DestinationRule ${namespace}/${name} uses consistentHash, which pins each client to a pod but not to a version. During the rollout, one client's requests go to both versions.`,
-        'Make sure that the app does not keep session state in a single pod.',
-      ),
-    );
+const checkIstioConsistentHash = (context: CheckContext, report: ReportFinding): void => {
+  const { service, canaryService, namespace, router } = context.target;
+  if (router !== 'istio' || service === null || canaryService === null) return;
+  for (const rule of getListedObjects(context, COPIED_RESOURCE_KINDS.DestinationRule)) {
+    if (!canRuleHostMatchService(rule, service, namespace) || !pinsClientsByHash(rule)) continue;
+    const where = `DestinationRule ${namespace}/${rule.metadata.name}`;
+    report('mesh-consistent-hash', {
+      where,
+      message: `${where} uses consistentHash, which pins each client to a pod but not to a version. During the rollout, one client's requests go to both versions.`,
+      advice: 'Make sure that the app does not keep session state in a single pod.',
+    });
+  }
 };
 
 /**
  * Checks for Istio DestinationRules that miss the canary's host or use consistent hashing, and for subsets that are
  * undefined or would lose their pods.
  */
-export const checkDestinationRules = (cache: ObjectCache, target: Target): readonly Finding[] => [
-  ...checkPoliciesCoverBothVersions('istio-destination-rule-mismatch', 'DestinationRule', target, cache),
-  ...checkSubsetsLosingPods(cache, target),
-  ...checkIstioConsistentHash(cache, target),
-  ...checkUndefinedSubsets(cache, target),
-];
+export const checkDestinationRules = (context: CheckContext, report: ReportFinding): void => {
+  checkPoliciesCoverBothVersions(context, report, 'istio-destination-rule-mismatch', 'DestinationRule');
+  checkSubsetsLosingPods(context, report);
+  checkIstioConsistentHash(context, report);
+  checkUndefinedSubsets(context, report);
+};
 
 /** Linkerd's ServiceProfile kind: https://linkerd.io/2/reference/service-profiles/ */
 export const SERVICE_PROFILE = defineResourceKind('linkerd.io/v1alpha2', 'ServiceProfile', 'serviceprofiles');
@@ -151,39 +146,37 @@ const isLinkerdRoute = (route: KubeObject): boolean =>
  * A ServiceProfile is named after its Service, such as `checkout.shop.svc.` followed by the cluster domain. Returns
  * these prefixes for the routes' parent Services.
  */
-const listServiceProfilePrefixes = (cache: ObjectCache, { routes }: Target): readonly string[] =>
-  routes.flatMap((ref) => {
+const listServiceProfilePrefixes = ({ cache, target }: CheckContext): readonly string[] => {
+  const prefixes: string[] = [];
+  for (const ref of target.routes) {
     const route = getCachedObject(cache, ref);
-    if (route === null || !isLinkerdRoute(route)) return [];
-    return listServiceParentRefs(route).flatMap(({ name, namespace }) =>
-      typeof name === 'string' ? [`${name}.${asString(namespace) ?? ref.namespace}.svc.`] : [],
-    );
-  });
-
-/** ServiceProfiles are listed only for a Linkerd route, so that other users do not need the RBAC permission. */
-export const listServiceProfileReads = (cache: ObjectCache, target: Target): readonly ListRef[] =>
-  listServiceProfilePrefixes(cache, target).length === 0 ? [] : [createListRef(SERVICE_PROFILE, target.namespace)];
+    if (route === null || !isLinkerdRoute(route)) continue;
+    for (const { name, namespace } of listServiceParentRefs(route)) {
+      if (typeof name === 'string') prefixes.push(`${name}.${asString(namespace) ?? ref.namespace}.svc.`);
+    }
+  }
+  return prefixes;
+};
 
 /**
  * While a ServiceProfile exists, Linkerd's proxies use it instead of the route:
  * https://linkerd.io/2/reference/httproute/
  */
-export const checkLinkerdServiceProfiles = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  const prefixes = listServiceProfilePrefixes(cache, target);
-  return getCachedList(cache, createListRef(SERVICE_PROFILE, target.namespace))
-    .filter(({ metadata }) => prefixes.some((prefix) => metadata.name.startsWith(prefix)))
-    .map(({ metadata }) =>
-      buildPolicyMismatchFinding('linkerd-service-profile', target, {
-        kind: SERVICE_PROFILE.kind,
-        name: metadata.name,
-        fact: "applies to the route's parent Service",
-        consequence: 'Linkerd uses the profile instead of the route, so traffic would not be split',
-        advice: 'Move its retries and timeouts to route annotations, and delete the ServiceProfile.',
-      }),
-    );
+export const checkLinkerdServiceProfiles = (context: CheckContext, report: ReportFinding): void => {
+  const prefixes = listServiceProfilePrefixes(context);
+  for (const { metadata } of getListedObjects(context, SERVICE_PROFILE)) {
+    if (!prefixes.some((prefix) => metadata.name.startsWith(prefix))) continue;
+    reportPolicyMismatch(report, 'linkerd-service-profile', context.target, {
+      kind: SERVICE_PROFILE.kind,
+      name: metadata.name,
+      fact: "applies to the route's parent Service",
+      consequence: 'Linkerd uses the profile instead of the route, so traffic would not be split',
+      advice: 'Move its retries and timeouts to route annotations, and delete the ServiceProfile.',
+    });
+  }
 };
 
-export const TRAEFIK_MIDDLEWARE = defineResourceKind('traefik.io/v1alpha1', 'Middleware', 'middlewares');
+const TRAEFIK_MIDDLEWARE = defineResourceKind('traefik.io/v1alpha1', 'Middleware', 'middlewares');
 
 /**
  * In ingress mode, Linkerd routes by this header instead of the requested address:
@@ -205,27 +198,34 @@ const overridesDestinationToStable = (middleware: KubeObject, { service, namespa
       name.toLowerCase() === DST_OVERRIDE_HEADER && (asString(value) ?? '').startsWith(`${service}.${namespace}.`),
   );
 
-export const listMiddlewareReads = (target: Target): readonly ListRef[] =>
-  listIngressRoutes(target).length === 0 ? [] : [createListRef(TRAEFIK_MIDDLEWARE, target.namespace)];
+/** Each kind is listed only for the routes that it can affect, so that other users do not need the RBAC permission. */
+export const LINKERD_LISTS: readonly ListedKind[] = [
+  {
+    kind: SERVICE_PROFILE,
+    why: 'detect Linkerd ServiceProfiles that override the route',
+    when: (context) => listServiceProfilePrefixes(context).length > 0,
+  },
+  {
+    kind: TRAEFIK_MIDDLEWARE,
+    why: 'detect headers that bypass the canary',
+    when: ({ target }) => listIngressRoutes(target).length > 0,
+  },
+];
 
-export const checkLinkerdOverrideMiddlewares = (cache: ObjectCache, target: Target): readonly Finding[] => {
+export const checkLinkerdOverrideMiddlewares = (context: CheckContext, report: ReportFinding): void => {
+  const { cache, target } = context;
   const middlewareNames = listIngressRoutes(target)
     .flatMap((ref) => getCachedObject(cache, ref) ?? [])
     .flatMap(listMiddlewareNames);
-  if (middlewareNames.length === 0) return [];
-  return getCachedList(cache, createListRef(TRAEFIK_MIDDLEWARE, target.namespace))
-    .filter(
-      (middleware) =>
-        middlewareNames.includes(middleware.metadata.name) && overridesDestinationToStable(middleware, target),
-    )
-    .map(({ metadata: { name } }) =>
-      createFinding(
-        'linkerd-override-middleware',
-        `Middleware ${target.namespace}/${name}`,
-        `Middleware ${name} sets the \`${DST_OVERRIDE_HEADER}\` header to Service ${target.service} on every request. If the Linkerd proxy honours that header, the canary gets no traffic.`,
-        "Set `route` to the mesh's own route instead of the IngressRoute (docs/routers/README.md).",
-      ),
-    );
+  for (const middleware of getListedObjects(context, TRAEFIK_MIDDLEWARE)) {
+    const { name } = middleware.metadata;
+    if (!middlewareNames.includes(name) || !overridesDestinationToStable(middleware, target)) continue;
+    report('linkerd-override-middleware', {
+      where: `Middleware ${target.namespace}/${name}`,
+      message: `Middleware ${name} sets the \`${DST_OVERRIDE_HEADER}\` header to Service ${target.service} on every request. If the Linkerd proxy honours that header, the canary gets no traffic.`,
+      advice: "Set `route` to the mesh's own route instead of the IngressRoute (docs/routers/README.md).",
+    });
+  }
 };
 
 const OPAQUE_PORTS_ANNOTATION = 'config.linkerd.io/opaque-ports';
@@ -246,10 +246,11 @@ const isPortInRanges = (portRanges: string, port: unknown): boolean =>
  * https://linkerd.io/2/features/protocol-detection/
  */
 const checkLinkerdOpaquePorts = (
-  target: Target,
+  { target }: CheckContext,
+  report: ReportFinding,
   service: KubeObject,
   routes: readonly KubeObject[],
-): readonly Finding[] => {
+): void => {
   const portRanges = service.metadata.annotations?.[OPAQUE_PORTS_ANNOTATION];
   const servicePorts = (asBuiltInKind('Service', service).spec?.ports ?? []).map(({ port }) => port);
   const isOpaqueParent = ({ kind, name, port }: UnknownRecord): boolean =>
@@ -262,16 +263,14 @@ const checkLinkerdOpaquePorts = (
       isLinkerdRoute(candidate) &&
       listParentRefs(candidate).every(isOpaqueParent),
   );
-  if (portRanges === undefined || route === undefined) return [];
-  return [
-    buildPolicyMismatchFinding('linkerd-opaque-port', target, {
-      kind: SERVICE.kind,
-      name: service.metadata.name,
-      fact: `lists the port of ${route.kind} ${route.metadata.name} in ${OPAQUE_PORTS_ANNOTATION}`,
-      consequence: 'Linkerd forwards these connections without using the route, so traffic would not be split',
-      advice: 'Remove the port from that annotation, on the pods too, or use `route: replicas`.',
-    }),
-  ];
+  if (portRanges === undefined || route === undefined) return;
+  reportPolicyMismatch(report, 'linkerd-opaque-port', target, {
+    kind: SERVICE.kind,
+    name: service.metadata.name,
+    fact: `lists the port of ${route.kind} ${route.metadata.name} in ${OPAQUE_PORTS_ANNOTATION}`,
+    consequence: 'Linkerd forwards these connections without using the route, so traffic would not be split',
+    advice: 'Remove the port from that annotation, on the pods too, or use `route: replicas`.',
+  });
 };
 
 /**
@@ -279,22 +278,20 @@ const checkLinkerdOpaquePorts = (
  * twice: https://github.com/istio/istio/pull/52985
  */
 const checkWaypointDoubleSplit = (
-  target: Target,
+  { target }: CheckContext,
+  report: ReportFinding,
   { metadata }: KubeObject,
   routes: readonly KubeObject[],
-): readonly Finding[] => {
+): void => {
   const kinds = routes.flatMap(listParentRefs).map(({ kind }) => kind ?? 'Gateway');
   if (metadata.labels?.[USE_WAYPOINT_LABEL] !== 'true' || !kinds.includes('Service') || !kinds.includes('Gateway'))
-    return [];
+    return;
   const where = `Service ${target.namespace}/${metadata.name}`;
-  return [
-    createFinding(
-      'istio-split-twice',
-      where,
-      `${where} has ${USE_WAYPOINT_LABEL}. The waypoint splits the gateway's stable traffic a second time, so the canary gets up to twice its weight.`,
-      'Set `route` to only the route whose parent is the Service. Gateway traffic goes through that route too.',
-    ),
-  ];
+  report('istio-split-twice', {
+    where,
+    message: `${where} has ${USE_WAYPOINT_LABEL}. The waypoint splits the gateway's stable traffic a second time, so the canary gets up to twice its weight.`,
+    advice: 'Set `route` to only the route whose parent is the Service. Gateway traffic goes through that route too.',
+  });
 };
 
 /**
@@ -302,11 +299,11 @@ const checkWaypointDoubleSplit = (
  * https://github.com/istio/istio/issues/9268
  */
 const checkVirtualServiceHosts = (
-  cache: ObjectCache,
-  target: Target,
+  { cache, target }: CheckContext,
+  report: ReportFinding,
   services: readonly KubeObject[],
   routes: readonly KubeObject[],
-): readonly Finding[] => {
+): void => {
   const specs = routes.filter(({ kind }) => kind === 'VirtualService').map(({ spec }) => asRecord(spec));
   const labels = findVersionDeployment(cache, target, 'stable')?.labels ?? {};
   const isOtherWorkloadHost = (host: unknown): boolean => {
@@ -322,25 +319,21 @@ const checkVirtualServiceHosts = (
     .flatMap(listActiveDestinations)
     .some((destination) => isOtherWorkloadHost(destination['host']));
   if (isFacade || ![host, ...otherHosts].every(isOtherWorkloadHost) || specs.some(({ gateways }) => gateways != null))
-    return [];
-  return [
-    createFinding(
-      'istio-host-of-caller',
-      'route',
-      `The VirtualService handles calls to ${toSanitizedLine(String(host))}, which is another workload's Service. Calls to ${target.service} are not split.`,
-      `Put ${target.service} in \`hosts\`. To match on the caller, use \`sourceLabels\` in \`match\`.`,
-    ),
-  ];
+    return;
+  report('istio-host-of-caller', {
+    where: 'route',
+    message: `The VirtualService handles calls to ${toSanitizedLine(String(host))}, which is another workload's Service. Calls to ${target.service} are not split.`,
+    advice: `Put ${target.service} in \`hosts\`. To match on the caller, use \`sourceLabels\` in \`match\`.`,
+  });
 };
 
-export const checkMeshAppliesRoutes = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  const services = getCachedList(cache, createListRef(SERVICE, target.namespace));
+export const checkMeshAppliesRoutes = (context: CheckContext, report: ReportFinding): void => {
+  const { cache, target } = context;
+  const services = getListedObjects(context, SERVICE);
   const service = services.find(({ metadata }) => metadata.name === target.service);
+  if (service === undefined) return;
   const routes = target.routes.flatMap((ref) => getCachedObject(cache, ref) ?? []);
-  if (service === undefined) return [];
-  return [
-    ...checkLinkerdOpaquePorts(target, service, routes),
-    ...checkWaypointDoubleSplit(target, service, routes),
-    ...checkVirtualServiceHosts(cache, target, services, routes),
-  ];
+  checkLinkerdOpaquePorts(context, report, service, routes);
+  checkWaypointDoubleSplit(context, report, service, routes);
+  checkVirtualServiceHosts(context, report, services, routes);
 };

@@ -1,5 +1,4 @@
-import type { RuleId } from '../../findings/catalog/index.ts';
-import { createFinding, type Finding } from '../../findings/finding.ts';
+import type { Finding } from '../../findings/finding.ts';
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../kube/objects/managed.ts';
 import { isNginxCanaryIngress, readIngressClass } from '../../kube/objects/nginx-ingress.ts';
@@ -11,18 +10,24 @@ import {
   getCachedObject,
   type KubeObject,
   type ListRef,
-  type ObjectCache,
   type ResourceKind,
   SERVICE,
 } from '../../kube/objects/objects.ts';
 import { AUTONEG_KEY_PREFIXES } from '../../kube/objects/tracking.ts';
 import type { Target } from '../../model/plan.ts';
-import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
+import type { RuleContext } from '../../ports/rule.ts';
 import { getPodLabelsByVersion } from '../../workloads/deployment/canary/coverage.ts';
 import { findVersionDeployment } from '../../workloads/deployment/canary/version-objects.ts';
 import { canPodReceiveServiceTraffic, isMetricsOnlyService } from '../../workloads/deployment/read/ports.ts';
 import { serviceSelectsLabels } from '../../workloads/deployment/read/selectors.ts';
 import { toSanitizedLine } from '../../workloads/deployment/read/shape.ts';
+import {
+  buildOptionalListPermission,
+  type CheckContext,
+  defineRule,
+  getListedObjects,
+  type ReportFinding,
+} from '../define-rule.ts';
 
 /**
  * With ingress-nginx, Ingresses are listed in all namespaces. Most credentials lack that permission, so the read is
@@ -43,30 +48,29 @@ const listIngressHostPaths = (object: KubeObject): readonly { readonly place: st
  * ingress-nginx matches a canary Ingress to a rule by host and path, across namespaces
  * (https://github.com/kubernetes/ingress-nginx/issues/9944). The router itself checks the rollout's own namespace.
  */
-export const checkCanaryIngressesInOtherNamespaces = (target: Target, cache: ObjectCache): readonly Finding[] => {
-  const canaries = listClusterWideIngressReads(target)
+export const checkCanaryIngressesInOtherNamespaces = ({ cache, target }: CheckContext, report: ReportFinding): void => {
+  const canaryIngresses = listClusterWideIngressReads(target)
     .flatMap((ref) => getCachedList(cache, ref))
     .filter((ingress) => isNginxCanaryIngress(ingress) && ingress.metadata.namespace !== target.namespace);
-  return target.routes.flatMap((ref) => {
+  for (const ref of target.routes) {
     const route = getCachedObject(cache, ref);
-    if (route === null) return [];
-    const stableHostPaths = listIngressHostPaths(route).flatMap(({ place, service }) =>
-      service === target.service ? [place] : [],
-    );
-    return canaries.flatMap((canaryIngress): readonly Finding[] => {
-      const conflict =
-        readIngressClass(canaryIngress) === readIngressClass(route)
-          ? listIngressHostPaths(canaryIngress).find(({ place }) => stableHostPaths.includes(place))
-          : undefined;
-      if (conflict === undefined) return [];
+    if (route === null) continue;
+    const stableHostPaths = listIngressHostPaths(route)
+      .filter(({ service }) => service === target.service)
+      .map(({ place }) => place);
+    for (const canaryIngress of canaryIngresses) {
+      if (readIngressClass(canaryIngress) !== readIngressClass(route)) continue;
+      const conflict = listIngressHostPaths(canaryIngress).find(({ place }) => stableHostPaths.includes(place));
+      if (conflict === undefined) continue;
       const name = `Ingress ${canaryIngress.metadata.namespace}/${canaryIngress.metadata.name}`;
-      const message = `${formatObjectRef(ref)}: ${name} is already a canary for ${toSanitizedLine(conflict.place)}, and a rule can have only one.`;
-      const advice = `Delete ${name}. The rollout creates its own canary Ingress.`;
-      return [
-        createFinding('nginx-canary-elsewhere', formatObjectRef(ref), message, advice, { allow: 'canary-elsewhere' }),
-      ];
-    });
-  });
+      report('nginx-canary-elsewhere', {
+        where: formatObjectRef(ref),
+        message: `${formatObjectRef(ref)}: ${name} is already a canary for ${toSanitizedLine(conflict.place)}, and a rule can have only one.`,
+        advice: `Delete ${name}. The rollout creates its own canary Ingress.`,
+        allow: 'canary-elsewhere',
+      });
+    }
+  }
 };
 
 const describeExternalAddress = (service: KubeObject): string | null => {
@@ -78,21 +82,22 @@ const describeExternalAddress = (service: KubeObject): string | null => {
 };
 
 /** Warns if the route's Service has its own external address, because weights do not apply to clients that use it. */
-const checkLoadBalancerBypass = (target: Target, services: readonly KubeObject[]): readonly Finding[] =>
-  services
-    .filter(
-      ({ metadata }) =>
-        target.canaryService !== null && target.selectors === undefined && metadata.name === target.service,
-    )
-    .filter((service) => describeExternalAddress(service) !== null)
-    .map((service) =>
-      createFinding(
-        'bypass-load-balancer',
-        `Service ${target.namespace}/${service.metadata.name}`,
-        `Service ${service.metadata.name} ${describeExternalAddress(service)}. Clients that use its address bypass the route and stay on stable until promotion.`,
-        'Send these clients through the route, or set `route: replicas` to split by pod count.',
-      ),
-    );
+const checkLoadBalancerBypass = (
+  { target }: CheckContext,
+  report: ReportFinding,
+  services: readonly KubeObject[],
+): void => {
+  if (target.canaryService === null || target.selectors !== undefined) return;
+  const service = services.find(({ metadata }) => metadata.name === target.service);
+  if (service === undefined) return;
+  const addressText = describeExternalAddress(service);
+  if (addressText === null) return;
+  report('bypass-load-balancer', {
+    where: `Service ${target.namespace}/${service.metadata.name}`,
+    message: `Service ${service.metadata.name} ${addressText}. Clients that use its address bypass the route and stay on stable until promotion.`,
+    advice: 'Send these clients through the route, or set `route: replicas` to split by pod count.',
+  });
+};
 
 const INGRESS: ResourceKind = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', plural: 'ingresses' };
 
@@ -104,7 +109,7 @@ const UNSPLIT_TRAFFIC_NOTE = 'That traffic is not split, and gets the old versio
 // --- Services and routes that reach stable's pods ---
 
 /** Lists the Services that send traffic to stable's pods, except those that a rollout created. */
-const listServicesSelectingStable = ({ target }: RuleContext, cache: ObjectCache): readonly KubeObject[] => {
+const listServicesSelectingStable = ({ cache, target }: CheckContext): readonly KubeObject[] => {
   const stable = findVersionDeployment(cache, target, 'stable');
   if (stable === null) return [];
   return getCachedList(cache, createListRef(SERVICE, target.namespace)).filter(
@@ -164,17 +169,14 @@ const belongsToRollout = ({ routes }: Target, object: KubeObject): boolean => {
 };
 
 /** True if splitting one of the rollout's routes also splits this object's traffic. */
-const isSplitWithRoute = ({ paths, target }: RuleContext, object: KubeObject, cache: ObjectCache): boolean => {
+const isSplitWithRoute = ({ cache, paths, target }: CheckContext, object: KubeObject): boolean => {
   const { service: name, namespace, router } = target;
-  const joined = paths.find((path) => path.router === router && isSameKind(path.type, object))?.sharesSplit;
-  return (
-    name !== null &&
-    joined !== undefined &&
-    target.routes.some((ref) => {
-      const route = getCachedObject(cache, ref);
-      return route !== null && joined(route, object, { namespace, name });
-    })
-  );
+  const sharesSplit = paths.find((path) => path.router === router && isSameKind(path.type, object))?.sharesSplit;
+  if (name === null || sharesSplit === undefined) return false;
+  return target.routes.some((ref) => {
+    const route = getCachedObject(cache, ref);
+    return route !== null && sharesSplit(route, object, { namespace, name });
+  });
 };
 
 const listRouteKinds = ({ paths }: RuleContext): readonly ResourceKind[] => [
@@ -184,13 +186,9 @@ const listRouteKinds = ({ paths }: RuleContext): readonly ResourceKind[] => [
 ];
 
 /** Finds Ingresses and routes that point to one of these Services but do not belong to the rollout. */
-const findOtherRoutesToServices = (
-  context: RuleContext,
-  services: readonly KubeObject[],
-  cache: ObjectCache,
-): readonly KubeObject[] =>
+const findOtherRoutesToServices = (context: CheckContext, services: readonly KubeObject[]): readonly KubeObject[] =>
   listRouteKinds(context)
-    .flatMap((type) => getCachedList(cache, createListRef(type, context.target.namespace)))
+    .flatMap((type) => getListedObjects(context, type))
     .filter(
       (object) =>
         !belongsToRollout(context.target, object) &&
@@ -205,33 +203,27 @@ const formatObjectNames = (objects: readonly KubeObject[]): string => {
   return `${names.join(', ')}${omittedText}`;
 };
 
-const buildBypassFinding = (
-  rule: RuleId,
-  { target }: RuleContext,
+/** Returns the fields of a finding that name the objects whose traffic bypasses the split. */
+const locateBypassObjects = (
+  { namespace }: Target,
   objects: readonly KubeObject[],
-  message: string,
-  advice: string,
-): Finding =>
-  createFinding(rule, formatObjectNames(objects.slice(0, 1)), message, advice, {
-    beside: objects.map(({ kind, metadata }) => `${kind} ${target.namespace}/${metadata.name}`),
-  });
+): Pick<Finding, 'where' | 'beside'> => ({
+  where: formatObjectNames(objects.slice(0, 1)),
+  beside: objects.map(({ kind, metadata }) => `${kind} ${namespace}/${metadata.name}`),
+});
 
-const checkServiceBypass = (context: RuleContext, services: readonly KubeObject[]): readonly Finding[] => {
+const checkServiceBypass = (context: CheckContext, report: ReportFinding, services: readonly KubeObject[]): void => {
   const { target } = context;
   const otherServices = services.filter(
     (service) => !isReleasedService(context, service) && !isMetricsOnlyService(service),
   );
-  if (otherServices.length === 0 || target.service === null) return [];
+  if (otherServices.length === 0 || target.service === null) return;
   const verb = otherServices.length === 1 ? 'selects' : 'select';
-  return [
-    buildBypassFinding(
-      'bypass-service',
-      context,
-      otherServices,
-      `${formatObjectNames(otherServices)} ${verb} stable's pods in addition to Service ${target.service}. ${UNSPLIT_TRAFFIC_NOTE}`,
-      `To be split, traffic must go through the route to Service ${target.service}. Ignore this for a Service that is only scraped or has no user traffic.`,
-    ),
-  ];
+  report('bypass-service', {
+    ...locateBypassObjects(target, otherServices),
+    message: `${formatObjectNames(otherServices)} ${verb} stable's pods in addition to Service ${target.service}. ${UNSPLIT_TRAFFIC_NOTE}`,
+    advice: `To be split, traffic must go through the route to Service ${target.service}. Ignore this for a Service that is only scraped or has no user traffic.`,
+  });
 };
 
 /**
@@ -272,95 +264,88 @@ const formatRouteListAdvice = (context: RuleContext, bypassRoutes: readonly Kube
   return `${heading}:\nroute: |\n${lines.join('\n')}`;
 };
 
-const reportBypassingIngresses = (context: RuleContext, bypassRoutes: readonly KubeObject[]): readonly Finding[] => {
-  if (bypassRoutes.length === 0) return [];
-  return [
-    buildBypassFinding(
-      'bypass-ingress',
-      context,
-      bypassRoutes,
-      `${formatObjectNames(bypassRoutes)} ${bypassRoutes.length === 1 ? 'sends' : 'send'} traffic to stable's pods, bypassing the route. ${UNSPLIT_TRAFFIC_NOTE}`,
+const reportBypassingIngresses = (
+  context: CheckContext,
+  report: ReportFinding,
+  bypassRoutes: readonly KubeObject[],
+): void => {
+  if (bypassRoutes.length === 0) return;
+  report('bypass-ingress', {
+    ...locateBypassObjects(context.target, bypassRoutes),
+    message: `${formatObjectNames(bypassRoutes)} ${bypassRoutes.length === 1 ? 'sends' : 'send'} traffic to stable's pods, bypassing the route. ${UNSPLIT_TRAFFIC_NOTE}`,
+    advice:
       formatRouteListAdvice(context, bypassRoutes) ??
-        'Move its hosts and paths to the route, or accept that these users stay on stable during the release.',
-    ),
-  ];
+      'Move its hosts and paths to the route, or accept that these users stay on stable during the release.',
+  });
 };
 
-const reportBypassingRoutes = (context: RuleContext, bypassRoutes: readonly KubeObject[]): readonly Finding[] => {
-  if (bypassRoutes.length === 0) return [];
-  return [
-    buildBypassFinding(
-      'bypass-route',
-      context,
-      bypassRoutes,
-      `${formatObjectNames(bypassRoutes)} also ${bypassRoutes.length === 1 ? 'sends' : 'send'} traffic to stable's pods, but ${bypassRoutes.length === 1 ? 'is' : 'are'} not listed in \`route\`. That traffic stays on stable until promotion.`,
+const reportBypassingRoutes = (
+  context: CheckContext,
+  report: ReportFinding,
+  bypassRoutes: readonly KubeObject[],
+): void => {
+  if (bypassRoutes.length === 0) return;
+  report('bypass-route', {
+    ...locateBypassObjects(context.target, bypassRoutes),
+    message: `${formatObjectNames(bypassRoutes)} also ${bypassRoutes.length === 1 ? 'sends' : 'send'} traffic to stable's pods, but ${bypassRoutes.length === 1 ? 'is' : 'are'} not listed in \`route\`. That traffic stays on stable until promotion.`,
+    advice:
       formatRouteListAdvice(context, bypassRoutes) ??
-        'Routes can only be split together if they point to the released Service and use the same router.',
-    ),
-  ];
+      'Routes can only be split together if they point to the released Service and use the same router.',
+  });
 };
 
 /**
  * Reports routes that are split although `route` does not list them. A user who lists one tenant's Ingress may expect
  * the others to be unaffected.
  */
-const reportImplicitlySplitRoutes = (splitRoutes: readonly KubeObject[]): readonly Finding[] =>
-  splitRoutes.length === 0
-    ? []
-    : [
-        createFinding(
-          'route-also-split',
-          formatObjectNames(splitRoutes.slice(0, 1)),
-          `Traffic through ${formatObjectNames(splitRoutes)} also reaches the canary, because the router splits all traffic to a Service port.`,
-          'If that is intended, list them in `route`. To exclude them, give them their own Service.',
-        ),
-      ];
+const reportImplicitlySplitRoutes = (report: ReportFinding, splitRoutes: readonly KubeObject[]): void => {
+  if (splitRoutes.length === 0) return;
+  report('route-also-split', {
+    where: formatObjectNames(splitRoutes.slice(0, 1)),
+    message: `Traffic through ${formatObjectNames(splitRoutes)} also reaches the canary, because the router splits all traffic to a Service port.`,
+    advice: 'If that is intended, list them in `route`. To exclude them, give them their own Service.',
+  });
+};
 
-const listBypassCheckReads = (context: RuleContext): readonly ListRef[] =>
-  [SERVICE, ...listRouteKinds(context)].map((type) => createListRef(type, context.target.namespace));
+/**
+ * Selects the Services whose direct traffic does not reach the canary. With `route: replicas` or `route: selector`, all
+ * traffic to the released Service reaches the canary too.
+ */
+const selectUnsplitServices = (context: CheckContext, services: readonly KubeObject[]): readonly KubeObject[] => {
+  const { cache, spec, target } = context;
+  if (spec.route?.kind !== 'replicas' && target.selectors === undefined) return services;
+  const canaryLabels = getPodLabelsByVersion(cache, target)?.canary ?? {};
+  return services.filter(
+    (service) => !isReleasedService(context, service) && !serviceSelectsLabels(service, canaryLabels),
+  );
+};
 
 /**
  * Detects Services and routes that reach stable's pods without being split. Direct calls to the Service appear in no
  * object, and can only be measured.
  */
-export const bypassPathsCheck: ClusterCheck = {
+export const bypassPathsCheck = defineRule({
   name: 'other-paths',
-  reads: listBypassCheckReads,
-  optional: ({ target }) => listClusterWideIngressReads(target),
-  // `preflight/path-kinds.ts` adds the `list` permission for the other route kinds that the cluster serves.
-  permissions: [
-    {
-      group: getApiGroup(INGRESS),
-      resource: INGRESS.plural,
-      verbs: [],
-      optional: ['list'],
-      why: "detect Ingresses that send traffic to stable's pods",
-    },
-  ],
-  find: (context, cache) => {
-    const services = listServicesSelectingStable(context, cache);
-    // With `route: replicas` or `route: selector`, all traffic to the released Service reaches the canary too.
-    const canaryLabels = getPodLabelsByVersion(cache, context.target)?.canary ?? {};
-    const unsplitServices =
-      context.spec.route?.kind === 'replicas' || context.target.selectors !== undefined
-        ? services.filter(
-            (service) => !isReleasedService(context, service) && !serviceSelectsLabels(service, canaryLabels),
-          )
-        : services;
-    const otherRoutes = findOtherRoutesToServices(context, unsplitServices, cache);
-    const bypassRoutes = otherRoutes.filter((object) => !isSplitWithRoute(context, object, cache));
-    return [
-      ...checkServiceBypass(context, unsplitServices),
-      ...checkLoadBalancerBypass(context.target, services),
-      ...reportImplicitlySplitRoutes(
-        otherRoutes.filter((object) => !bypassRoutes.includes(object) && !isNginxCanaryIngress(object)),
-      ),
-      ...reportBypassingRoutes(
-        context,
-        bypassRoutes.filter((object) => !isIngress(object)),
-      ),
-      ...reportBypassingIngresses(context, bypassRoutes.filter(isIngress)),
-      ...checkCanaryIngressesInOtherNamespaces(context.target, cache),
-    ];
+  // The route kinds depend on the cluster, so `lists` cannot name them. `preflight/path-kinds.ts` adds the `list`
+  // permission for the served kinds other than Ingress.
+  extraReads: (context) =>
+    [SERVICE, ...listRouteKinds(context)].map((type) => createListRef(type, context.target.namespace)),
+  optionalReads: ({ target }) => listClusterWideIngressReads(target),
+  extraPermissions: [buildOptionalListPermission(INGRESS, "detect Ingresses that send traffic to stable's pods")],
+  check: (context, report) => {
+    const services = listServicesSelectingStable(context);
+    const unsplitServices = selectUnsplitServices(context, services);
+    checkServiceBypass(context, report, unsplitServices);
+    checkLoadBalancerBypass(context, report, services);
+
+    const otherRoutes = findOtherRoutesToServices(context, unsplitServices);
+    const bypassRoutes = otherRoutes.filter((object) => !isSplitWithRoute(context, object));
+    const splitRoutes = otherRoutes.filter((object) => !bypassRoutes.includes(object) && !isNginxCanaryIngress(object));
+    const bypassIngresses = bypassRoutes.filter(isIngress);
+    const bypassCustomRoutes = bypassRoutes.filter((object) => !isIngress(object));
+    reportImplicitlySplitRoutes(report, splitRoutes);
+    reportBypassingRoutes(context, report, bypassCustomRoutes);
+    reportBypassingIngresses(context, report, bypassIngresses);
+    checkCanaryIngressesInOtherNamespaces(context, report);
   },
-};
+});

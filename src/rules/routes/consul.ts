@@ -1,10 +1,7 @@
-import type { RuleId } from '../../findings/catalog/index.ts';
-import { createFinding, type Finding } from '../../findings/finding.ts';
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import { formatObjectRef, type KubeObject, type ObjectCache } from '../../kube/objects/objects.ts';
 import type { Target } from '../../model/plan.ts';
 import { getWorkloadKind } from '../../model/workload-kind.ts';
-import type { ClusterCheck } from '../../ports/rule.ts';
 import { asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 import {
   findVersionDeployment,
@@ -13,6 +10,7 @@ import {
 } from '../../workloads/deployment/canary/version-objects.ts';
 import { asStringMap } from '../../workloads/deployment/read/shape.ts';
 import { withReleasedTemplate } from '../../workloads/deployment/read/template.ts';
+import { type CheckContext, defineRule, type ReportFinding } from '../define-rule.ts';
 
 // Checks how Consul would register the canary's pods. Cited files are under control-plane/ in
 // github.com/hashicorp/consul-k8s at a507b1d.
@@ -38,43 +36,30 @@ const getCanaryRegistration = (cache: ObjectCache, target: Target, service: stri
   return { where: formatObjectRef(getDeploymentRef(target, version)), template, service, usesExistingCanary };
 };
 
-const reportRegistrationError = (
-  rule: RuleId,
-  { where }: CanaryRegistration,
-  text: string,
-  advice: string,
-): readonly Finding[] => [createFinding(rule, where, `${where} ${text}.`, advice)];
-
 /**
  * Consul registers a pod under the name of each Service that selects it, unless an annotation overrides that. See
  * consul-k8s, connect-inject/controllers/endpoints/endpoints_controller.go.
  */
-const checkConsulServiceAnnotations = (registration: CanaryRegistration): readonly Finding[] => {
-  const annotations = asStringMap(asRecord(registration.template['metadata'])['annotations']);
-  const [connectService, kubernetesService] = [
-    annotations[CONNECT_SERVICE_ANNOTATION] || null,
-    annotations[KUBERNETES_SERVICE_ANNOTATION] || null,
-  ];
-  return [
-    ...(connectService === null || connectService === registration.service
-      ? []
-      : reportRegistrationError(
-          'consul-service-annotation',
-          registration,
-          `has the annotation ${CONNECT_SERVICE_ANNOTATION}: ${connectService} in its pod template. Consul would register canary pods as service ${connectService}, so they would get traffic regardless of the weight`,
-          registration.usesExistingCanary
-            ? `Set it to \`${registration.service}\`, or remove the annotation.`
-            : 'Remove the annotation so that pods are registered under their Service name, and use that name in the route. Or use your own canary Deployment (`canary-deployment`) with a different annotation value.',
-        )),
-    ...(kubernetesService === null || kubernetesService === registration.service
-      ? []
-      : reportRegistrationError(
-          'consul-service-annotation',
-          registration,
-          `has the annotation ${KUBERNETES_SERVICE_ANNOTATION}: ${kubernetesService} in its pod template, so Consul would not register the pods of Service ${registration.service}`,
-          'Remove the annotation, and label the pods\' other Services with `consul.hashicorp.com/service-ignore: "true"`.',
-        )),
-  ];
+const checkConsulServiceAnnotations = (report: ReportFinding, registration: CanaryRegistration): void => {
+  const { where, service, template, usesExistingCanary } = registration;
+  const annotations = asStringMap(asRecord(template['metadata'])['annotations']);
+  const connectService = annotations[CONNECT_SERVICE_ANNOTATION] || null;
+  if (connectService !== null && connectService !== service)
+    report('consul-service-annotation', {
+      where,
+      message: `${where} has the annotation ${CONNECT_SERVICE_ANNOTATION}: ${connectService} in its pod template. Consul would register canary pods as service ${connectService}, so they would get traffic regardless of the weight.`,
+      advice: usesExistingCanary
+        ? `Set it to \`${service}\`, or remove the annotation.`
+        : 'Remove the annotation so that pods are registered under their Service name, and use that name in the route. Or use your own canary Deployment (`canary-deployment`) with a different annotation value.',
+    });
+  const kubernetesService = annotations[KUBERNETES_SERVICE_ANNOTATION] || null;
+  if (kubernetesService !== null && kubernetesService !== service)
+    report('consul-service-annotation', {
+      where,
+      message: `${where} has the annotation ${KUBERNETES_SERVICE_ANNOTATION}: ${kubernetesService} in its pod template, so Consul would not register the pods of Service ${service}.`,
+      advice:
+        'Remove the annotation, and label the pods\' other Services with `consul.hashicorp.com/service-ignore: "true"`.',
+    });
 };
 
 /**
@@ -91,33 +76,31 @@ const usesConsulAcls = (pod: KubeObject): boolean =>
  * consul-k8s, subcommand/connect-init/command.go.
  */
 const checkConsulServiceAccount = (
-  cache: ObjectCache,
-  target: Target,
+  { cache, target }: CheckContext,
+  report: ReportFinding,
   registration: CanaryRegistration,
-): readonly Finding[] => {
-  const serviceAccount = asString(asRecord(registration.template['spec'])['serviceAccountName']) || 'default';
-  if (serviceAccount === registration.service || !listVersionPods(cache, target, 'stable').some(usesConsulAcls))
-    return [];
-  return reportRegistrationError(
-    'consul-service-account',
-    registration,
-    `runs as ServiceAccount ${serviceAccount}. With Consul ACLs enabled, pods of service ${registration.service} can only start as ServiceAccount ${registration.service}`,
-    registration.usesExistingCanary
-      ? `Create that ServiceAccount, and set \`serviceAccountName: ${registration.service}\` in the pod template.`
-      : `Use your own canary Deployment (\`canary-deployment\`) with \`serviceAccountName: ${registration.service}\` in its pod template.`,
-  );
+): void => {
+  const { where, service, template, usesExistingCanary } = registration;
+  const serviceAccount = asString(asRecord(template['spec'])['serviceAccountName']) || 'default';
+  if (serviceAccount === service || !listVersionPods(cache, target, 'stable').some(usesConsulAcls)) return;
+  report('consul-service-account', {
+    where,
+    message: `${where} runs as ServiceAccount ${serviceAccount}. With Consul ACLs enabled, pods of service ${service} can only start as ServiceAccount ${service}.`,
+    advice: usesExistingCanary
+      ? `Create that ServiceAccount, and set \`serviceAccountName: ${service}\` in the pod template.`
+      : `Use your own canary Deployment (\`canary-deployment\`) with \`serviceAccountName: ${service}\` in its pod template.`,
+  });
 };
 
 /** Detects canary pods that Consul would register under the wrong service, or not at all. */
-export const consulRegistrationCheck: ClusterCheck = {
+export const consulRegistrationCheck = defineRule({
   name: 'consul',
-  reads: () => [],
-  permissions: [],
-  find: ({ target }, cache) => {
-    if (target.router !== 'consul' || target.canaryService === null) return [];
+  check: (context, report) => {
+    const { cache, target } = context;
+    if (target.router !== 'consul' || target.canaryService === null) return;
     const registration = getCanaryRegistration(cache, target, target.canaryService);
-    return registration === null
-      ? []
-      : [...checkConsulServiceAnnotations(registration), ...checkConsulServiceAccount(cache, target, registration)];
+    if (registration === null) return;
+    checkConsulServiceAnnotations(report, registration);
+    checkConsulServiceAccount(context, report, registration);
   },
-};
+});

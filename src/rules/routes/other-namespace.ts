@@ -1,18 +1,15 @@
 // Checks routes that are in a different namespace from their Service.
-import { createFinding, type Finding } from '../../findings/finding.ts';
 import { GATEWAY_API } from '../../kube/objects/cross-namespace.ts';
 import {
   createListRef,
   formatObjectRef,
   getApiGroup,
   type KubeObject,
-  type ObjectCache,
   type ObjectRef,
-  toCacheKey,
 } from '../../kube/objects/objects.ts';
 import type { Target } from '../../model/plan.ts';
-import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
 import { asArray, asRecord } from '../../util/shape.ts';
+import { type CheckContext, defineRule, findListedObjects, type ReportFinding } from '../define-rule.ts';
 
 const REFERENCE_GRANT = { apiVersion: `${GATEWAY_API}/v1beta1`, kind: 'ReferenceGrant', plural: 'referencegrants' };
 
@@ -40,47 +37,47 @@ const grantsRouteAccessToService = (grant: KubeObject, route: ObjectRef, service
  * Checks that a ReferenceGrant for stable's Service covers the canary's too. If stable has no grant, the route either
  * needs none (a mesh's consumer route) or reports the error in its status.
  */
-const checkReferenceGrants = (target: Target, cache: ObjectCache): readonly Finding[] => {
-  const { namespace, service, canaryService } = target;
-  const grants = cache.lists.get(toCacheKey(createListRef(REFERENCE_GRANT, namespace)));
-  return listRoutesNeedingReferenceGrant(target).flatMap((route) => {
+const checkReferenceGrants = (context: CheckContext, report: ReportFinding): void => {
+  const { namespace, service, canaryService } = context.target;
+  const grants = findListedObjects(context, REFERENCE_GRANT);
+  for (const route of listRoutesNeedingReferenceGrant(context.target)) {
     const where = formatObjectRef(route);
-    if (grants === undefined) {
+    if (grants === null) {
       const message = `${where} needs a ReferenceGrant in namespace ${namespace} that covers Service ${canaryService} too. ReferenceGrants could not be listed.`;
       const advice = 'To check this before a release, grant `list` on referencegrants.';
-      return [createFinding('gateway-reference-grant', where, message, advice, { severity: 'warning' })];
+      report('gateway-reference-grant', { where, message, advice, severity: 'warning' });
+      continue;
     }
     const stableGrant = grants.find((grant) => grantsRouteAccessToService(grant, route, service));
-    if (stableGrant === undefined || grants.some((grant) => grantsRouteAccessToService(grant, route, canaryService)))
-      return [];
+    const isCanaryGranted = grants.some((grant) => grantsRouteAccessToService(grant, route, canaryService));
+    if (stableGrant === undefined || isCanaryGranted) continue;
     const message = `ReferenceGrant ${namespace}/${stableGrant.metadata.name} lets ${where} use Service ${service}, but not ${canaryService}. Requests for the canary would fail.`;
     const advice = `Add \`{ group: "", kind: Service, name: ${canaryService} }\` to its \`spec.to\`.`;
-    return [createFinding('gateway-reference-grant', where, message, advice)];
-  });
+    report('gateway-reference-grant', { where, message, advice });
+  }
 };
 
-const checkCrossNamespaceInputs = ({ spec, target }: RuleContext): readonly Finding[] => {
+const checkCrossNamespaceInputs = ({ spec, target }: CheckContext, report: ReportFinding): void => {
   const [route] = listCrossNamespaceRoutes(target);
-  if (route === undefined) return [];
-  return (['preview', 'match', 'mirror'] as const)
-    .filter((input) => spec[input] !== undefined)
-    .map((input) =>
-      createFinding(
-        input === 'mirror' ? 'mirror-unsupported' : 'preview-unsupported',
-        input,
-        `\`${input}\` needs the route in the Deployment's namespace, but it is ${formatObjectRef(route)}.`,
-        `Remove \`${input}\`, or move the route to namespace ${target.namespace}.`,
-      ),
-    );
+  if (route === undefined) return;
+  for (const input of ['preview', 'match', 'mirror'] as const) {
+    if (spec[input] === undefined) continue;
+    report(input === 'mirror' ? 'mirror-unsupported' : 'preview-unsupported', {
+      where: input,
+      message: `\`${input}\` needs the route in the Deployment's namespace, but it is ${formatObjectRef(route)}.`,
+      advice: `Remove \`${input}\`, or move the route to namespace ${target.namespace}.`,
+    });
+  }
 };
 
-export const otherNamespaceCheck: ClusterCheck = {
+export const otherNamespaceCheck = defineRule({
   name: 'other-namespace',
-  reads: () => [],
-  optional: ({ target }) =>
-    listRoutesNeedingReferenceGrant(target).length === 0 ? [] : [createListRef(REFERENCE_GRANT, target.namespace)],
   // Few releases use a route in another namespace, so the Role omits `list` on ReferenceGrants. The warning suggests it
   // when needed.
-  permissions: [],
-  find: (context, cache) => [...checkReferenceGrants(context.target, cache), ...checkCrossNamespaceInputs(context)],
-};
+  optionalReads: ({ target }) =>
+    listRoutesNeedingReferenceGrant(target).length === 0 ? [] : [createListRef(REFERENCE_GRANT, target.namespace)],
+  check: (context, report) => {
+    checkReferenceGrants(context, report);
+    checkCrossNamespaceInputs(context, report);
+  },
+});

@@ -1,26 +1,21 @@
-import { createFinding, type Finding } from '../../findings/finding.ts';
-import { withRollbackRisk } from '../../findings/rollback-risk.ts';
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import {
-  createListRef,
   getCachedList,
   type KubeObject,
   type ListRef,
-  type ObjectCache,
   RESOURCE_QUOTA,
   toCacheKey,
 } from '../../kube/objects/objects.ts';
 import { parseResourceQuantity } from '../../kube/objects/quantity.ts';
-import type { Plan, Target } from '../../model/plan.ts';
-import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
+import type { Plan } from '../../model/plan.ts';
+import type { RuleContext } from '../../ports/rule.ts';
 import { formatResourceAmount } from '../../util/format.ts';
 import { findVersionDeployment } from '../../workloads/deployment/canary/version-objects.ts';
 import { computePeakDemand, getCanaryPodSpec, type PeakDemand } from '../../workloads/deployment/capacity.ts';
 import type { ResourceAmounts } from '../../workloads/deployment/read/pod-resources.ts';
 import { toSanitizedLine } from '../../workloads/deployment/read/shape.ts';
+import { type CheckContext, defineRule, type ReportFinding } from '../define-rule.ts';
 import { ALL_NODES, ALL_PODS, countSchedulablePods, selectEligibleNodes } from './nodes.ts';
-
-const getQuotaListRef = ({ namespace }: Target): ListRef => createListRef(RESOURCE_QUOTA, namespace);
 
 /**
  * Computes the rollout's additional usage, by quota resource name. Objects that pre-flight dry-runs are omitted,
@@ -64,17 +59,18 @@ const describeQuotaShortages = (quota: KubeObject, demand: PeakDemand): readonly
   const { spec, status } = asBuiltInKind('ResourceQuota', quota);
   const limits = status?.hard ?? spec?.hard ?? {};
   const stableUsage: ResourceAmounts = hasQuotaScopes(quota) ? new Map() : computeStableQuotaUsage(demand);
-  return [...computeAddedQuotaUsage(demand)].flatMap(([name, needed]) => {
+  const shortages: string[] = [];
+  for (const [name, needed] of computeAddedQuotaUsage(demand)) {
     const limit = parseResourceQuantity(limits[name]);
-    if (limit === null) return [];
+    if (limit === null) continue;
     const remaining = limit - Math.max(parseResourceQuantity(status?.used?.[name]) ?? 0, stableUsage.get(name) ?? 0);
     const formatQuantity = (amount: number): string => formatResourceAmount(stripQuotaPrefix(name), amount);
-    return exceedsWithTolerance(needed, remaining)
-      ? [
-          `${name}: ${formatQuantity(needed)} needed, ${formatQuantity(Math.max(0, remaining))} of ${formatQuantity(limit)} left`,
-        ]
-      : [];
-  });
+    if (exceedsWithTolerance(needed, remaining))
+      shortages.push(
+        `${name}: ${formatQuantity(needed)} needed, ${formatQuantity(Math.max(0, remaining))} of ${formatQuantity(limit)} left`,
+      );
+  }
+  return shortages;
 };
 
 const hasQuotaScopes = (quota: KubeObject): boolean => {
@@ -82,21 +78,24 @@ const hasQuotaScopes = (quota: KubeObject): boolean => {
   return scopes.length > 0 || scopeSelector !== undefined;
 };
 
-const checkResourceQuota = (quota: KubeObject, target: Target, demand: PeakDemand): readonly Finding[] => {
+const checkResourceQuota = (
+  { target }: CheckContext,
+  report: ReportFinding,
+  quota: KubeObject,
+  demand: PeakDemand,
+): void => {
   const shortages = describeQuotaShortages(quota, demand);
-  if (shortages.length === 0) return [];
+  if (shortages.length === 0) return;
   const where = `ResourceQuota ${target.namespace}/${toSanitizedLine(quota.metadata.name)}`;
   const message = `${where} is too small for the rollout, which runs up to ${demand.pods} pods at a time (${shortages.slice(0, 10).join('; ')})`;
   const advice =
     'Raise the quota, run fewer stable pods, or use `promote-at: last-step`, which avoids a second full set of pods.';
-  const scopedMessage = `${message}. The quota has scopes, which may or may not apply to these pods.`;
-  return hasQuotaScopes(quota)
-    ? [createFinding('quota-exceeded', where, scopedMessage, advice, { severity: 'warning' })]
-    : [
-        createFinding('quota-exceeded', where, `${message}.`, advice, {
-          allow: `ResourceQuota/${quota.metadata.name}`,
-        }),
-      ];
+  if (hasQuotaScopes(quota)) {
+    const scopedMessage = `${message}. The quota has scopes, which may or may not apply to these pods.`;
+    report('quota-exceeded', { where, message: scopedMessage, advice, severity: 'warning' });
+  } else {
+    report('quota-exceeded', { where, message: `${message}.`, advice, allow: `ResourceQuota/${quota.metadata.name}` });
+  }
 };
 
 /**
@@ -106,62 +105,47 @@ const checkResourceQuota = (quota: KubeObject, target: Target, demand: PeakDeman
 const listNodeCapacityReads = ({ spec }: RuleContext): readonly ListRef[] =>
   spec.command === 'plan' ? [ALL_NODES, ALL_PODS] : [];
 
-const checkNodeCapacity = (
-  context: RuleContext,
-  plan: Plan,
-  cache: ObjectCache,
-  demand: PeakDemand,
-): readonly Finding[] => {
+const checkNodeCapacity = (context: CheckContext, report: ReportFinding, plan: Plan, demand: PeakDemand): void => {
+  const { cache } = context;
   const stable = findVersionDeployment(cache, plan.target, 'stable');
   const lists = listNodeCapacityReads(context);
-  if (stable === null || lists.length === 0) return [];
+  if (stable === null || lists.length === 0) return;
   if (lists.some((list) => !cache.lists.has(toCacheKey(list)))) {
-    const message = 'Free node capacity was not checked, because nodes or pods cannot be listed cluster-wide.';
-    return [
-      createFinding(
-        'node-capacity-unchecked',
-        'nodes',
-        message,
-        'To check it in `plan`, grant `list` on nodes and pods in a ClusterRole.',
-      ),
-    ];
+    report('node-capacity-unchecked', {
+      where: 'nodes',
+      message: 'Free node capacity was not checked, because nodes or pods cannot be listed cluster-wide.',
+      advice: 'To check it in `plan`, grant `list` on nodes and pods in a ClusterRole.',
+    });
+    return;
   }
   // Stable must run somewhere, so an empty node list means that the cluster hides its nodes. Their capacity is then
   // unknown.
-  if (getCachedList(cache, ALL_NODES).length === 0) return [];
-  const { pods, requests } = { pods: demand.added.pods, requests: demand.pod.requests };
+  if (getCachedList(cache, ALL_NODES).length === 0) return;
+  const { pods } = demand.added;
+  const { requests } = demand.pod;
   const nodes = selectEligibleNodes(getCachedList(cache, ALL_NODES), getCanaryPodSpec(cache, plan.target, stable));
   const schedulablePods = countSchedulablePods(requests, pods, nodes, getCachedList(cache, ALL_PODS));
-  if (schedulablePods >= pods) return [];
+  if (schedulablePods >= pods) return;
   const requestsText = [...requests].map(([name, amount]) => formatResourceAmount(name, amount)).join(', ');
-  const message = `The rollout starts up to ${pods} more pods${requestsText === '' ? '' : ` requesting ${requestsText} each`}, but the ${nodes.length} eligible nodes have capacity for only ${schedulablePods}.`;
-  const advice = 'Add nodes, unless the cluster autoscales.';
-  return [withRollbackRisk(createFinding('node-capacity', 'nodes', message, advice), 'no-nodes')];
+  report('node-capacity', {
+    where: 'nodes',
+    message: `The rollout starts up to ${pods} more pods${requestsText === '' ? '' : ` requesting ${requestsText} each`}, but the ${nodes.length} eligible nodes have capacity for only ${schedulablePods}.`,
+    advice: 'Add nodes, unless the cluster autoscales.',
+    rollbackRisk: { cause: 'no-nodes', isCertain: false },
+  });
 };
 
 /** Checks that the rollout's peak pod count fits the ResourceQuotas and the nodes. */
-export const capacityCheck: ClusterCheck = {
+export const capacityCheck = defineRule({
   name: 'capacity',
-  reads: ({ target }) => [getQuotaListRef(target)],
-  optional: listNodeCapacityReads,
-  permissions: [
-    {
-      group: '',
-      resource: 'resourcequotas',
-      verbs: [],
-      optional: ['list'],
-      why: 'check that the quota allows the canary',
-    },
-  ],
-  find: (context, cache) => {
-    const { plan } = context;
-    const demand = plan === null ? null : computePeakDemand(cache, plan);
-    if (plan === null || demand === null) return [];
-    return [
-      ...getCachedList(cache, getQuotaListRef(plan.target)).flatMap((quota) =>
-        checkResourceQuota(quota, plan.target, demand),
-      ),
-      ...checkNodeCapacity(context, plan, cache, demand),
-    ];
+  lists: [{ kind: RESOURCE_QUOTA, why: 'check that the quota allows the canary' }],
+  optionalReads: listNodeCapacityReads,
+  check: (context, report, quotas) => {
+    const { cache, plan } = context;
+    if (plan === null) return;
+    const demand = computePeakDemand(cache, plan);
+    if (demand === null) return;
+    for (const quota of quotas ?? []) checkResourceQuota(context, report, quota, demand);
+    checkNodeCapacity(context, report, plan, demand);
   },
-};
+});

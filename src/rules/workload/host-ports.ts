@@ -1,15 +1,13 @@
-import { createFinding, type Finding } from '../../findings/finding.ts';
-import { withRollbackRisk } from '../../findings/rollback-risk.ts';
 import type { PodSpec } from '../../kube/objects/built-in.ts';
 import { formatObjectRef, getCachedList, type ObjectCache, toCacheKey } from '../../kube/objects/objects.ts';
 import { listContainersAndSidecars, listObjectItems } from '../../kube/objects/pods.ts';
 import type { Target } from '../../model/plan.ts';
-import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
 import { buildCanaryPodLabels } from '../../workloads/deployment/canary/copy.ts';
 import { findVersionDeployment, getDeploymentRef } from '../../workloads/deployment/canary/version-objects.ts';
 import { computePeakDemand, getCanaryPodSpec } from '../../workloads/deployment/capacity.ts';
 import { matchesLabelSelector } from '../../workloads/deployment/read/selectors.ts';
 import { parseKubeLabelSelector, resolveMaxUnavailableAndSurge } from '../../workloads/deployment/read/shape.ts';
+import { type CheckContext, defineRule, type ReportFinding } from '../define-rule.ts';
 import { ALL_NODES, selectEligibleNodes } from './nodes.ts';
 
 /**
@@ -29,11 +27,11 @@ const listCanaryHostPorts = (cache: ObjectCache, target: Target): readonly numbe
     : [...new Set(listPodHostPorts(getCanaryPodSpec(cache, target, stable)))].sort((a, b) => a - b);
 };
 
-const checkHostPortConflicts = ({ target, plan }: RuleContext, cache: ObjectCache): readonly Finding[] => {
+const checkHostPortConflicts = ({ cache, target, plan }: CheckContext, report: ReportFinding): void => {
   const stable = findVersionDeployment(cache, target, 'stable');
   const ports = listCanaryHostPorts(cache, target);
   const demand = plan === null ? null : computePeakDemand(cache, plan);
-  if (stable === null || demand === null || ports.length === 0) return [];
+  if (stable === null || demand === null || ports.length === 0) return;
   const pod = getCanaryPodSpec(cache, target, stable);
   // If `maxUnavailable` lets pods be missing, stable's update needs no extra nodes for surge pods.
   const { unavailable, surge } = resolveMaxUnavailableAndSurge(stable);
@@ -41,19 +39,22 @@ const checkHostPortConflicts = ({ target, plan }: RuleContext, cache: ObjectCach
   const where = formatObjectRef(getDeploymentRef(target, 'stable'));
   const problemText = `${where} binds host ${ports.length === 1 ? 'port' : 'ports'} ${ports.slice(0, 10).join(', ')} (${pod.hostNetwork === true ? 'hostNetwork' : 'hostPort'}), so its pods cannot share a node. The rollout needs ${requiredNodes} nodes`;
   if (!cache.lists.has(toCacheKey(ALL_NODES))) {
-    const advice = `Check that the cluster has ${requiredNodes} eligible nodes.`;
-    return [
-      createFinding('host-port', where, `${problemText}, and nodes cannot be listed.`, advice, { severity: 'warning' }),
-    ];
+    report('host-port', {
+      where,
+      message: `${problemText}, and nodes cannot be listed.`,
+      advice: `Check that the cluster has ${requiredNodes} eligible nodes.`,
+      severity: 'warning',
+    });
+    return;
   }
   const eligibleNodes = selectEligibleNodes(getCachedList(cache, ALL_NODES), pod).length;
-  const advice = 'Remove the host port and reach the pods through a Service, or add nodes.';
-  if (eligibleNodes >= requiredNodes) return [];
-  return [
-    createFinding('host-port', where, `${problemText}, and the cluster has ${eligibleNodes} eligible.`, advice, {
-      allow: 'hostPort',
-    }),
-  ];
+  if (eligibleNodes >= requiredNodes) return;
+  report('host-port', {
+    where,
+    message: `${problemText}, and the cluster has ${eligibleNodes} eligible.`,
+    advice: 'Remove the host port and reach the pods through a Service, or add nodes.',
+    allow: 'hostPort',
+  });
 };
 
 /**
@@ -86,40 +87,36 @@ const detectAntiAffinityScope = (cache: ObjectCache, target: Target): 'all' | 'f
  * Too few nodes for a pod anti-affinity is only a warning, because such clusters often autoscale. Nothing is reported
  * if nodes cannot be listed.
  */
-const checkAntiAffinityNodeCount = ({ target, plan }: RuleContext, cache: ObjectCache): readonly Finding[] => {
+const checkAntiAffinityNodeCount = ({ cache, target, plan }: CheckContext, report: ReportFinding): void => {
+  if (plan === null || !cache.lists.has(toCacheKey(ALL_NODES))) return;
   const stable = findVersionDeployment(cache, target, 'stable');
-  const demand = plan === null ? null : computePeakDemand(cache, plan);
+  const demand = computePeakDemand(cache, plan);
   const antiAffinityScope = detectAntiAffinityScope(cache, target);
-  if (
-    stable === null ||
-    plan === null ||
-    demand === null ||
-    antiAffinityScope === null ||
-    !cache.lists.has(toCacheKey(ALL_NODES))
-  )
-    return [];
+  if (stable === null || demand === null || antiAffinityScope === null) return;
   const { unavailable, surge } = resolveMaxUnavailableAndSurge(stable);
   const surgePods = unavailable > 0 ? 0 : surge;
   const requiredNodes =
     antiAffinityScope === 'all' ? demand.pods - surge + surgePods : plan.stableReplicas + surgePods + 1;
-  const eligibleNodes = selectEligibleNodes(
-    getCachedList(cache, ALL_NODES),
-    getCanaryPodSpec(cache, target, stable),
-  ).length;
-  if (eligibleNodes >= requiredNodes) return [];
+  const pod = getCanaryPodSpec(cache, target, stable);
+  const eligibleNodes = selectEligibleNodes(getCachedList(cache, ALL_NODES), pod).length;
+  if (eligibleNodes >= requiredNodes) return;
   const where = formatObjectRef(getDeploymentRef(target, 'stable'));
-  const message = `${where} has a required podAntiAffinity, so its pods cannot share a node. The rollout needs ${requiredNodes} nodes, and the cluster has ${eligibleNodes} eligible.`;
-  const advice =
-    'Unless the cluster autoscales, new pods stay Pending and the release fails. Use preferredDuringSchedulingIgnoredDuringExecution instead.';
-  return [withRollbackRisk(createFinding('pod-anti-affinity', where, message, advice), 'no-nodes')];
+  report('pod-anti-affinity', {
+    where,
+    message: `${where} has a required podAntiAffinity, so its pods cannot share a node. The rollout needs ${requiredNodes} nodes, and the cluster has ${eligibleNodes} eligible.`,
+    advice:
+      'Unless the cluster autoscales, new pods stay Pending and the release fails. Use preferredDuringSchedulingIgnoredDuringExecution instead.',
+    rollbackRisk: { cause: 'no-nodes', isCertain: false },
+  });
 };
 
 /** Checks that there are enough nodes for pods that cannot share one, because of host ports or pod anti-affinity. */
-export const hostPortsCheck: ClusterCheck = {
+export const hostPortsCheck = defineRule({
   name: 'host-ports',
-  reads: () => [],
-  optional: ({ target }, cache) =>
+  optionalReads: ({ cache, target }) =>
     listCanaryHostPorts(cache, target).length > 0 || detectAntiAffinityScope(cache, target) !== null ? [ALL_NODES] : [],
-  permissions: [],
-  find: (context, cache) => [...checkHostPortConflicts(context, cache), ...checkAntiAffinityNodeCount(context, cache)],
-};
+  check: (context, report) => {
+    checkHostPortConflicts(context, report);
+    checkAntiAffinityNodeCount(context, report);
+  },
+});

@@ -1,4 +1,3 @@
-import { createFinding, type Finding } from '../../findings/finding.ts';
 import {
   createListRef,
   createObjectRef,
@@ -6,15 +5,14 @@ import {
   formatObjectRef,
   getCachedList,
   getCachedObject,
-  type KubeObject,
   type ObjectCache,
   SERVICE,
 } from '../../kube/objects/objects.ts';
 import type { Target } from '../../model/plan.ts';
-import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
 import { asArray, asRecord } from '../../util/shape.ts';
 import { serviceSelectsLabels } from '../../workloads/deployment/read/selectors.ts';
 import { parseDeployment } from '../../workloads/deployment/read/shape.ts';
+import { type CheckContext, defineRule, type ReportFinding } from '../define-rule.ts';
 
 const formatPodCount = (count: number): string => `${count} ${count === 1 ? 'pod' : 'pods'}`;
 
@@ -22,19 +20,23 @@ const formatPodCount = (count: number): string => `${count} ${count === 1 ? 'pod
  * With `route: replicas`, the existing canary Deployment's pods leave the Service before the first new pod is ready,
  * which reduces capacity.
  */
-const checkExistingCanaryCapacity = ({ target, plan }: RuleContext): readonly Finding[] => {
-  const firstStepReplicas = plan?.steps[0]?.canaryReplicas;
-  if (target.pair === null || target.canaryService !== null || plan === null || firstStepReplicas === undefined)
-    return [];
+const checkExistingCanaryCapacity = ({ target, plan }: CheckContext, report: ReportFinding): void => {
+  if (target.pair === null || target.canaryService !== null || plan === null) return;
   const { replicas } = target.pair;
+  const firstStepReplicas = plan.steps[0]?.canaryReplicas;
+  if (replicas === 0 || firstStepReplicas === undefined) return;
   const where = formatObjectRef(createObjectRef(DEPLOYMENT, target.namespace, target.canaryDeployment));
   const text = `${where} runs ${formatPodCount(replicas)} of the previous version, which leave the Service during the rollout. Until the canary scales up, stable's ${formatPodCount(plan.stableReplicas)} serve all traffic`;
-  if (replicas === 0) return [];
-  if (replicas <= firstStepReplicas)
-    return [createFinding('pair-capacity', where, text, null, { severity: 'warning' })];
-  const message = `${text}. The first step restores only ${firstStepReplicas} of them.`;
-  const advice = `Scale it to ${formatPodCount(firstStepReplicas)} or fewer first, start with a higher weight, or run more stable pods.`;
-  return [createFinding('pair-capacity', where, message, advice, { allow: `Deployment/${target.canaryDeployment}` })];
+  if (replicas <= firstStepReplicas) {
+    report('pair-capacity', { where, message: text, severity: 'warning' });
+    return;
+  }
+  report('pair-capacity', {
+    where,
+    message: `${text}. The first step restores only ${firstStepReplicas} of them.`,
+    advice: `Scale it to ${formatPodCount(firstStepReplicas)} or fewer first, start with a higher weight, or run more stable pods.`,
+    allow: `Deployment/${target.canaryDeployment}`,
+  });
 };
 
 /** Lists the user's Services that select the existing canary Deployment's pods but not stable's. */
@@ -60,43 +62,38 @@ const listActiveBackendServices = (value: unknown): readonly string[] =>
     return items
       .map(asRecord)
       .filter(({ weight, kind }) => weight !== 0 && (kind ?? 'Service') === 'Service')
-      .flatMap(({ name }) => (typeof name === 'string' ? [name] : []));
+      .map(({ name }) => name)
+      .filter((name) => typeof name === 'string');
   });
 
-const checkRouteAlreadyReachesCanary = (
-  route: KubeObject,
-  target: Target,
-  services: readonly string[],
-): readonly Finding[] => {
-  const where = `${route.kind} ${target.namespace}/${route.metadata.name}`;
-  return [...new Set(listActiveBackendServices(route['spec']))]
-    .filter((name) => services.includes(name))
-    .map((name) =>
-      createFinding(
-        'pair-already-routed',
+const checkRoutesAlreadyReachCanary = ({ cache, target }: CheckContext, report: ReportFinding): void => {
+  const canaryOnlyServices = listCanaryOnlyServices(target, cache);
+  for (const ref of target.routes) {
+    const route = getCachedObject(cache, ref);
+    if (route === null) continue;
+    const where = `${route.kind} ${target.namespace}/${route.metadata.name}`;
+    for (const name of new Set(listActiveBackendServices(route['spec']))) {
+      if (!canaryOnlyServices.includes(name)) continue;
+      report('pair-already-routed', {
         where,
-        `${where} already sends requests to Service ${name}, which selects only ${target.canaryDeployment}. Those requests would reach the new version before it is analysed.`,
-        `Set the weight of ${name} to 0, or remove it from the route. The rollout adds its own backend.`,
-      ),
-    );
+        message: `${where} already sends requests to Service ${name}, which selects only ${target.canaryDeployment}. Those requests would reach the new version before it is analysed.`,
+        advice: `Set the weight of ${name} to 0, or remove it from the route. The rollout adds its own backend.`,
+      });
+    }
+  }
 };
 
 /**
  * Checks a canary Deployment that the user maintains (`canary-deployment`). Problems that need no plan are detected
  * earlier, when `src/workloads` resolves the target.
  */
-export const existingCanaryCheck: ClusterCheck = {
+export const existingCanaryCheck = defineRule({
   name: 'pair',
-  reads: ({ target }) => (target.pair === null ? [] : [createListRef(SERVICE, target.namespace)]),
-  permissions: [],
-  find: (context, cache) => {
-    const { target } = context;
-    if (target.pair === null) return [];
-    const services = listCanaryOnlyServices(target, cache);
-    const routes = target.routes.map((ref) => getCachedObject(cache, ref)).filter((route) => route !== null);
-    return [
-      ...checkExistingCanaryCapacity(context),
-      ...routes.flatMap((route) => checkRouteAlreadyReachesCanary(route, target, services)),
-    ];
+  // The workload's own RBAC permissions already include `list` on Services.
+  extraReads: ({ target }) => (target.pair === null ? [] : [createListRef(SERVICE, target.namespace)]),
+  check: (context, report) => {
+    if (context.target.pair === null) return;
+    checkExistingCanaryCapacity(context, report);
+    checkRoutesAlreadyReachCanary(context, report);
   },
-};
+});

@@ -1,9 +1,6 @@
-import { createFinding, type Finding } from '../../findings/finding.ts';
 import { asBuiltInKind, type Container } from '../../kube/objects/built-in.ts';
-import { formatObjectRef, getCachedObject, type KubeObject, type ObjectCache } from '../../kube/objects/objects.ts';
+import { formatObjectRef, getCachedObject, type KubeObject } from '../../kube/objects/objects.ts';
 import { getPodSpec, listObjectItems } from '../../kube/objects/pods.ts';
-import type { Target } from '../../model/plan.ts';
-import type { ClusterCheck } from '../../ports/rule.ts';
 import { isRecord } from '../../util/shape.ts';
 import { createSamplePod } from '../../workloads/deployment/canary/copy.ts';
 import {
@@ -12,6 +9,7 @@ import {
   getServiceRef,
 } from '../../workloads/deployment/canary/version-objects.ts';
 import { toSanitizedLine } from '../../workloads/deployment/read/shape.ts';
+import { defineRule } from '../define-rule.ts';
 
 /**
  * A startup probe counts too, because a container is not ready until it has passed (kubernetes v1.34.3,
@@ -38,25 +36,21 @@ const selectServingContainers = (containers: readonly Container[], service: Kube
 };
 
 /**
- * Checks the pod before admission, because the probe of an injected mesh proxy does not show whether the app is ready.
+ * Warns if no container that serves the Service has a readiness probe. The pod is inspected before admission, because
+ * the probe of an injected mesh proxy does not show whether the app is ready.
  */
-const checkReadinessProbe = (target: Target, cache: ObjectCache): readonly Finding[] => {
-  const stable = findVersionDeployment(cache, target, 'stable');
-  const service = target.service === null ? null : getCachedObject(cache, getServiceRef(target, target.service));
-  if (stable === null || service === null) return [];
-  const { containers } = getPodSpec(createSamplePod(stable, target).body);
-  const servingContainers = selectServingContainers(listObjectItems(containers), service);
-  const [firstContainer] = servingContainers;
-  if (firstContainer === undefined || servingContainers.some(hasReadinessOrStartupProbe)) return [];
-  const where = formatObjectRef(getDeploymentRef(target, 'stable'));
-  const message = `${where} has no readinessProbe on container ${toSanitizedLine(String(firstContainer.name))}. New pods get traffic before the app is listening, and those requests fail.`;
-  const advice = 'Add a readinessProbe to the container.';
-  return [createFinding('readiness-probe-missing', where, message, advice)];
-};
-
-export const readinessProbeCheck: ClusterCheck = {
+export const readinessProbeCheck = defineRule({
   name: 'readiness-probe',
-  reads: () => [],
-  permissions: [],
-  find: ({ target }, cache) => checkReadinessProbe(target, cache),
-};
+  check: ({ cache, target }, report) => {
+    const stable = findVersionDeployment(cache, target, 'stable');
+    const service = target.service === null ? null : getCachedObject(cache, getServiceRef(target, target.service));
+    if (stable === null || service === null) return;
+    const { containers } = getPodSpec(createSamplePod(stable, target).body);
+    const servingContainers = selectServingContainers(listObjectItems(containers), service);
+    const [firstContainer] = servingContainers;
+    if (firstContainer === undefined || servingContainers.some(hasReadinessOrStartupProbe)) return;
+    const where = formatObjectRef(getDeploymentRef(target, 'stable'));
+    const message = `${where} has no readinessProbe on container ${toSanitizedLine(String(firstContainer.name))}. New pods get traffic before the app is listening, and those requests fail.`;
+    report('readiness-probe-missing', { where, message, advice: 'Add a readinessProbe to the container.' });
+  },
+});

@@ -1,7 +1,5 @@
-import { createFinding, type Finding } from '../../findings/finding.ts';
 import { listChangedPaths } from '../../kube/objects/changed-paths.ts';
-import { formatObjectRef, getCachedObject, type KubeObject, type ObjectCache } from '../../kube/objects/objects.ts';
-import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
+import { formatObjectRef, getCachedObject, type KubeObject } from '../../kube/objects/objects.ts';
 import { asRecord, type UnknownRecord } from '../../util/shape.ts';
 import { createSamplePod } from '../../workloads/deployment/canary/copy.ts';
 import {
@@ -17,6 +15,7 @@ import {
   listPodSpecContainers,
   toSanitizedLine,
 } from '../../workloads/deployment/read/shape.ts';
+import { type CheckContext, defineRule, type ReportFinding } from '../define-rule.ts';
 
 /** The parts of a pod that also exist in a pod template, and can therefore be compared with it. */
 interface PodParts {
@@ -97,7 +96,7 @@ interface PodComparison {
   readonly pod: KubeObject | null;
 }
 
-const buildPodComparison = ({ target }: RuleContext, cache: ObjectCache): PodComparison | null => {
+const buildPodComparison = ({ cache, target }: CheckContext): PodComparison | null => {
   const stable = findVersionDeployment(cache, target, 'stable');
   if (stable === null) return null;
   const sample = createSamplePod(stable, target);
@@ -116,42 +115,43 @@ const formatTruncatedList = (names: readonly string[]): string =>
     ? names.map(toSanitizedLine).join(', ')
     : `${names.slice(0, 10).map(toSanitizedLine).join(', ')} and ${names.length - 10} more`;
 
-/** Injected sidecars are reported only by `command: plan`, because a sidecar that stable has too is harmless. */
-const reportInjectedSidecars = (
-  { spec }: RuleContext,
-  { where, sent, admitted }: PodComparison,
-): readonly Finding[] => {
+const reportInjectedSidecars = ({ where, sent, admitted }: PodComparison, report: ReportFinding): void => {
   const names = subtractNames(getContainerNames(admitted['spec']), getContainerNames(sent['spec']));
-  if (names.length === 0 || spec.command !== 'plan') return [];
+  if (names.length === 0) return;
   const verb = names.length === 1 ? 'is' : 'are';
   const message = `${formatTruncatedList(names)} ${verb} also injected into the canary's pods. Pod readiness includes ${names.length === 1 ? 'it' : 'them'}, and images are set by container name.`;
-  return [createFinding('sidecar-injected', where, message)];
+  report('sidecar-injected', { where, message });
 };
 
 /**
  * Reports sidecars that are injected into only one version, which would make the canary analysis compare different
  * setups.
  */
-const checkSidecarMismatch = ({ where, admitted, sent, stable, pod }: PodComparison): readonly Finding[] => {
-  if (pod === null) return [];
+const checkSidecarMismatch = ({ where, admitted, sent, stable, pod }: PodComparison, report: ReportFinding): void => {
+  if (pod === null) return;
   const canarySidecars = subtractNames(getContainerNames(admitted['spec']), getContainerNames(sent['spec']));
   const stableSidecars = subtractNames(getContainerNames(pod['spec']), getContainerNames(stable.template['spec']));
   const stableOnlyNames = stableSidecars.filter((name) => !canarySidecars.includes(name));
   const canaryOnlyNames = canarySidecars.filter((name) => !stableSidecars.includes(name));
   const advice = 'Check how the injector selects pods. Restart stable if its pods predate the injector.';
-  const stableOnlyMessage = `Stable's pods have ${formatTruncatedList(stableOnlyNames)} injected, but the canary's would not.`;
-  const canaryOnlyMessage = `The canary's pods would have ${formatTruncatedList(canaryOnlyNames)} injected, but stable's do not.`;
-  return [
-    ...(stableOnlyNames.length === 0 ? [] : [createFinding('sidecar-stable-only', where, stableOnlyMessage, advice)]),
-    ...(canaryOnlyNames.length === 0 ? [] : [createFinding('sidecar-canary-only', where, canaryOnlyMessage, advice)]),
-  ];
+  if (stableOnlyNames.length > 0) {
+    const message = `Stable's pods have ${formatTruncatedList(stableOnlyNames)} injected, but the canary's would not.`;
+    report('sidecar-stable-only', { where, message, advice });
+  }
+  if (canaryOnlyNames.length > 0) {
+    const message = `The canary's pods would have ${formatTruncatedList(canaryOnlyNames)} injected, but stable's do not.`;
+    report('sidecar-canary-only', { where, message, advice });
+  }
 };
 
 /**
  * Reports fields that a mutating webhook changes in the canary's pods but not in stable's. The changes are only
  * reported, not reverted.
  */
-const checkCanaryOnlyMutations = ({ where, sent, admitted, stable, pod }: PodComparison): readonly Finding[] => {
+const checkCanaryOnlyMutations = (
+  { where, sent, admitted, stable, pod }: PodComparison,
+  report: ReportFinding,
+): void => {
   const stableChanges = new Set(pod === null ? [] : listAdmissionChanges(stable.template, pod));
   const sidecarNames = subtractNames(getContainerNames(admitted['spec']), getContainerNames(sent['spec']));
   const isInjected = (path: string): boolean => sidecarNames.some((name) => path.includes(`ontainers[${name}]`));
@@ -159,25 +159,21 @@ const checkCanaryOnlyMutations = ({ where, sent, admitted, stable, pod }: PodCom
     (path) =>
       !stableChanges.has(path) && !isInjected(path) && !isDefaultedByApiServer(path) && !PER_POD_PATH.test(path),
   );
-  if (paths.length === 0) return [];
+  if (paths.length === 0) return;
   const message = `Admission modifies fields of the canary's pods that it did not modify for stable: ${formatTruncatedList(paths)}.`;
   const advice = 'A mutating webhook causes this. The canary is analysed with these changes.';
-  return [createFinding('admission-changes-canary', where, message, advice)];
+  report('admission-changes-canary', { where, message, advice });
 };
 
 /** Checks how admission webhooks change the canary's pods, using the dry run of a sample pod. */
-export const sidecarsCheck: ClusterCheck = {
+export const sidecarsCheck = defineRule({
   name: 'sidecars',
-  reads: () => [],
-  permissions: [],
-  find: (context, cache) => {
-    const comparison = buildPodComparison(context, cache);
-    return comparison === null
-      ? []
-      : [
-          ...reportInjectedSidecars(context, comparison),
-          ...checkSidecarMismatch(comparison),
-          ...checkCanaryOnlyMutations(comparison),
-        ];
+  check: (context, report) => {
+    const comparison = buildPodComparison(context);
+    if (comparison === null) return;
+    // Only `command: plan` names injected sidecars, because a sidecar that stable has too is harmless.
+    if (context.spec.command === 'plan') reportInjectedSidecars(comparison, report);
+    checkSidecarMismatch(comparison, report);
+    checkCanaryOnlyMutations(comparison, report);
   },
-};
+});

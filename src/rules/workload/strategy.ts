@@ -1,23 +1,14 @@
-import { createFinding, type Finding } from '../../findings/finding.ts';
 import { asBuiltInKind, type PodSpec } from '../../kube/objects/built-in.ts';
-import {
-  createListRef,
-  formatObjectRef,
-  getCachedList,
-  type ObjectCache,
-  POD,
-  REPLICA_SET,
-} from '../../kube/objects/objects.ts';
+import { createListRef, formatObjectRef, getCachedList, POD, REPLICA_SET } from '../../kube/objects/objects.ts';
 import { getPodSpec, listObjectItems } from '../../kube/objects/pods.ts';
-import type { Target } from '../../model/plan.ts';
 import { getWorkloadKind } from '../../model/workload-kind.ts';
-import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
 import { formatDuration } from '../../util/format.ts';
 import { asString } from '../../util/shape.ts';
 import { findVersionDeployment, getDeploymentRef } from '../../workloads/deployment/canary/version-objects.ts';
 import { getCanaryPodSpec } from '../../workloads/deployment/capacity.ts';
 import { listDeploymentPods } from '../../workloads/deployment/read/discovery.ts';
 import { type Deployment, toSanitizedLine } from '../../workloads/deployment/read/shape.ts';
+import { type CheckContext, defineRule, type ReportFinding } from '../define-rule.ts';
 import { checkUpdateAvailability } from './update-gap.ts';
 
 /**
@@ -35,11 +26,11 @@ const listReadinessGates = (spec: Partial<PodSpec>): readonly string[] =>
  * (aws-load-balancer-controller, docs/deploy/pod_readiness_gate.md).
  */
 export const checkTargetGroupReadinessGates = (
-  cache: ObjectCache,
-  target: Target,
+  { cache, target }: CheckContext,
+  report: ReportFinding,
   stable: Deployment,
-): readonly Finding[] => {
-  if (target.canaryService === null || getWorkloadKind(target).canary === 'borrowed') return [];
+): void => {
+  if (target.canaryService === null || getWorkloadKind(target).canary === 'borrowed') return;
   const { namespace } = target;
   const pods = listDeploymentPods(
     stable,
@@ -50,28 +41,28 @@ export const checkTargetGroupReadinessGates = (
   const gate = listReadinessGates(getCanaryPodSpec(cache, target, stable)).find(
     (conditionType) => TARGET_GROUP_READINESS_GATE.test(conditionType) && stableGates.has(conditionType),
   );
-  if (gate === undefined) return [];
+  if (gate === undefined) return;
   const where = formatObjectRef(getDeploymentRef(target, 'stable'));
   const message = `${where} has ${toSanitizedLine(gate)} in its readinessGates. The canary's pods are not in that target group, so they would never become ready.`;
   const advice = `Remove it from the pod template, and let the controller inject the gate: \`kubectl label namespace ${namespace} elbv2.k8s.aws/pod-readiness-gate-inject=enabled\``;
-  return [createFinding('readiness-gate', where, message, advice, { allow: 'readinessGates' })];
+  report('readiness-gate', { where, message, advice, allow: 'readinessGates' });
 };
 
-type StrategyContext = RuleContext & { readonly stable: Deployment; readonly where: string };
-
 /** A pod counts as available only after `minReadySeconds`, and that must happen within `ready-timeout`. */
-const checkMinReadySeconds = (context: StrategyContext): readonly Finding[] => {
-  const minReadyMs = 1_000 * (asBuiltInKind('Deployment', context.stable.object).spec?.minReadySeconds ?? 0);
-  const readyTimeoutMs = context.spec.readyTimeoutMs;
-  if (minReadyMs === 0 || 2 * minReadyMs <= readyTimeoutMs) return [];
+const checkMinReadySeconds = ({ spec, target }: CheckContext, report: ReportFinding, stable: Deployment): void => {
+  const minReadyMs = 1_000 * (asBuiltInKind('Deployment', stable.object).spec?.minReadySeconds ?? 0);
+  const { readyTimeoutMs } = spec;
+  if (minReadyMs === 0 || 2 * minReadyMs <= readyTimeoutMs) return;
+  const where = formatObjectRef(getDeploymentRef(target, 'stable'));
   const valuesText = `minReadySeconds is ${formatDuration(minReadyMs)}, and \`ready-timeout\` is ${formatDuration(readyTimeoutMs)}`;
   const advice = `Set \`ready-timeout\` to at least the pod startup time plus ${formatDuration(minReadyMs)}.`;
-  const { where } = context;
-  const neverReadyMessage = `New pods of ${where} can never become available in time: ${valuesText}.`;
-  if (minReadyMs >= readyTimeoutMs)
-    return [createFinding('min-ready-exceeds-timeout', where, neverReadyMessage, advice)];
-  const message = `New pods of ${where} have only ${formatDuration(readyTimeoutMs - minReadyMs)} to start: ${valuesText}.`;
-  return [createFinding('min-ready-near-timeout', where, message, advice)];
+  if (minReadyMs >= readyTimeoutMs) {
+    const message = `New pods of ${where} can never become available in time: ${valuesText}.`;
+    report('min-ready-exceeds-timeout', { where, message, advice });
+  } else {
+    const message = `New pods of ${where} have only ${formatDuration(readyTimeoutMs - minReadyMs)} to start: ${valuesText}.`;
+    report('min-ready-near-timeout', { where, message, advice });
+  }
 };
 
 /**
@@ -80,44 +71,39 @@ const checkMinReadySeconds = (context: StrategyContext): readonly Finding[] => {
  */
 const DEFAULT_PROGRESS_DEADLINE_MS = 600_000;
 
-const checkProgressDeadline = (context: StrategyContext): readonly Finding[] => {
-  const deadlineMs = 1_000 * (asBuiltInKind('Deployment', context.stable.object).spec?.progressDeadlineSeconds ?? 0);
-  const readyTimeoutMs = context.spec.readyTimeoutMs;
+const checkProgressDeadline = ({ spec, target }: CheckContext, report: ReportFinding, stable: Deployment): void => {
+  const deadlineMs = 1_000 * (asBuiltInKind('Deployment', stable.object).spec?.progressDeadlineSeconds ?? 0);
+  const { readyTimeoutMs } = spec;
   // With `until: promotion`, a long timeout is for the external update of stable, not for slow pods.
   const isTimeoutForExternalUpdate =
-    context.spec.conduct.until?.kind === 'promotion' && deadlineMs >= DEFAULT_PROGRESS_DEADLINE_MS;
-  if (deadlineMs === 0 || deadlineMs >= readyTimeoutMs || isTimeoutForExternalUpdate) return [];
-  const message = `${context.where} has a progressDeadlineSeconds of ${formatDuration(deadlineMs)}, which is shorter than \`ready-timeout\` (${formatDuration(readyTimeoutMs)}). The shorter limit applies.`;
+    spec.conduct.until?.kind === 'promotion' && deadlineMs >= DEFAULT_PROGRESS_DEADLINE_MS;
+  if (deadlineMs === 0 || deadlineMs >= readyTimeoutMs || isTimeoutForExternalUpdate) return;
+  const where = formatObjectRef(getDeploymentRef(target, 'stable'));
+  const message = `${where} has a progressDeadlineSeconds of ${formatDuration(deadlineMs)}, which is shorter than \`ready-timeout\` (${formatDuration(readyTimeoutMs)}). The shorter limit applies.`;
   const advice = 'Raise progressDeadlineSeconds, or lower `ready-timeout` to match.';
-  return [createFinding('progress-deadline-short', context.where, message, advice)];
+  report('progress-deadline-short', { where, message, advice });
 };
 
-const checkRevisionHistoryLimit = ({ stable, where }: StrategyContext): readonly Finding[] => {
-  if (asBuiltInKind('Deployment', stable.object).spec?.revisionHistoryLimit !== 0) return [];
+const checkRevisionHistoryLimit = ({ target }: CheckContext, report: ReportFinding, stable: Deployment): void => {
+  if (asBuiltInKind('Deployment', stable.object).spec?.revisionHistoryLimit !== 0) return;
+  const where = formatObjectRef(getDeploymentRef(target, 'stable'));
   const message = `${where} has revisionHistoryLimit: 0, so \`command: rollback\` will not find a previous version after this release.`;
-  return [createFinding('revision-history-zero', where, message, 'Set revisionHistoryLimit to 1 or more.')];
+  report('revision-history-zero', { where, message, advice: 'Set revisionHistoryLimit to 1 or more.' });
 };
 
 /**
  * Checks stable's update strategy and related Deployment settings for problems that would affect users or the rollout.
  */
-export const strategyCheck: ClusterCheck = {
+export const strategyCheck = defineRule({
   name: 'strategy',
   withoutRoute: true,
-  reads: () => [],
-  permissions: [],
-  find: (ruleContext: RuleContext, cache: ObjectCache) => {
-    const stable = findVersionDeployment(cache, ruleContext.target, 'stable');
-    if (stable === null) return [];
-    const context: StrategyContext = {
-      ...ruleContext,
-      stable,
-      where: formatObjectRef(getDeploymentRef(ruleContext.target, 'stable')),
-    };
-    return [
-      ...checkUpdateAvailability(ruleContext, stable, context.where),
-      ...[checkMinReadySeconds, checkProgressDeadline, checkRevisionHistoryLimit].flatMap((check) => check(context)),
-      ...checkTargetGroupReadinessGates(cache, ruleContext.target, stable),
-    ];
+  check: (context, report) => {
+    const stable = findVersionDeployment(context.cache, context.target, 'stable');
+    if (stable === null) return;
+    checkUpdateAvailability(context, report, stable);
+    checkMinReadySeconds(context, report, stable);
+    checkProgressDeadline(context, report, stable);
+    checkRevisionHistoryLimit(context, report, stable);
+    checkTargetGroupReadinessGates(context, report, stable);
   },
-};
+});

@@ -1,8 +1,9 @@
 // Finds update strategies that leave stable without a ready pod, and decides whether `allow` may accept them.
+
 import { isListedInAllowInput } from '../../findings/allow.ts';
 import type { RuleId } from '../../findings/catalog/index.ts';
-import { createFinding, type Finding } from '../../findings/finding.ts';
-import type { KubeObject } from '../../kube/objects/objects.ts';
+import type { Finding } from '../../findings/finding.ts';
+import { formatObjectRef, type KubeObject } from '../../kube/objects/objects.ts';
 import type { Plan } from '../../model/plan.ts';
 import {
   describeStableRequirement,
@@ -13,12 +14,14 @@ import {
 import type { RuleContext } from '../../ports/rule.ts';
 import { asRecord } from '../../util/shape.ts';
 import { ALL_TRAFFIC } from '../../util/units.ts';
+import { getDeploymentRef } from '../../workloads/deployment/canary/version-objects.ts';
 import {
   type Deployment,
   parseDeployment,
   resolveMaxUnavailableAndSurge,
   usesRecreateStrategy,
 } from '../../workloads/deployment/read/shape.ts';
+import type { CheckContext, ReportFinding } from '../define-rule.ts';
 
 /** The `allow` entry that accepts failed requests during promotion. */
 const DOWNTIME_ALLOWANCE = 'downtime';
@@ -112,9 +115,12 @@ const assessGapConsequence = (plan: Plan, gap: AvailabilityGap, allow: readonly 
     const text = `${outage}. Users would lose requests until a new pod is ready.`;
     if (acceptsDowntime) return { text, allow: DOWNTIME_ALLOWANCE };
     if (allowedEntry === undefined) return { text };
-    const advice =
-      canAcceptDowntime(plan) && `To accept an outage in every release, set \`allow: ${DOWNTIME_ALLOWANCE}\`.`;
-    return { text: `${text} The \`allow\` entry \`${allowedEntry}\` does not apply here.`, ...(advice && { advice }) };
+    const textWithAllowNote = `${text} The \`allow\` entry \`${allowedEntry}\` does not apply here.`;
+    if (!canAcceptDowntime(plan)) return { text: textWithAllowNote };
+    return {
+      text: textWithAllowNote,
+      advice: `To accept an outage in every release, set \`allow: ${DOWNTIME_ALLOWANCE}\`.`,
+    };
   }
   const entry = allowedEntry === undefined && acceptsDowntime ? DOWNTIME_ALLOWANCE : gap.allow;
   const requirement = plan.abilities.needsReadyStable;
@@ -139,29 +145,32 @@ const isCoveredByCanary = ({ abilities, steps }: Plan, update: UpdateSettings): 
   (steps.at(-1)?.weight ?? 0) >= ALL_TRAFFIC / 2 &&
   resolveMaxUnavailableAndSurge(update).surge > 0;
 
-export const checkUpdateAvailability = (
-  context: RuleContext,
-  stable: Deployment,
-  where: string,
-): readonly Finding[] => {
-  const { plan, spec } = context;
+export const checkUpdateAvailability = (context: CheckContext, report: ReportFinding, stable: Deployment): void => {
+  const { plan, spec, target } = context;
   const { allow } = spec.surroundings;
   const update = getEffectiveUpdateSettings(context, stable);
   const gap = findAvailabilityGap(update);
-  if (gap === null) return [];
+  if (gap === null) return;
+  const where = formatObjectRef(getDeploymentRef(target, 'stable'));
   const fix = formatStrategyFixAdvice(context, stable, gap);
   if (plan === null) {
     // Without a plan, only Recreate is certain to be an error, and only if `allow` does not name it.
     const isCertain =
       usesRecreateStrategy(update) &&
       ![gap.allow, gap.rule, DOWNTIME_ALLOWANCE].some((entry) => isListedInAllowInput(entry, allow));
-    return isCertain ? [createFinding(gap.rule, where, `${where} ${gap.problem}.`, fix)] : [];
+    if (isCertain) report(gap.rule, { where, message: `${where} ${gap.problem}.`, advice: fix });
+    return;
   }
   if (isCoveredByCanary(plan, update)) {
     const message = `${where} ${describeMaxUnavailable(update)}, so the canary's pods may be the only ones serving during promotion.`;
-    return [createFinding('strategy-canary-serves-alone', where, message, fix)];
+    report('strategy-canary-serves-alone', { where, message, advice: fix });
+    return;
   }
   const { text, advice, ...allowance } = assessGapConsequence(plan, gap, allow);
-  const fullAdvice = advice === undefined ? fix : `${fix} ${advice}`;
-  return [createFinding(gap.rule, where, `${where} ${gap.problem}. ${text}`, fullAdvice, allowance)];
+  report(gap.rule, {
+    where,
+    message: `${where} ${gap.problem}. ${text}`,
+    advice: advice === undefined ? fix : `${fix} ${advice}`,
+    ...allowance,
+  });
 };

@@ -1,23 +1,14 @@
-import { createFinding } from '../../findings/finding.ts';
-import { createListRef, getCachedList, type ListRef, type ResourceKind } from '../../kube/objects/objects.ts';
-import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
-import { asRecord, asString } from '../../util/shape.ts';
+import { asRecord } from '../../util/shape.ts';
 import { toSanitizedLine } from '../../workloads/deployment/read/shape.ts';
+import { defineRule } from '../define-rule.ts';
 
-const VERTICAL_POD_AUTOSCALER: ResourceKind = {
-  apiVersion: 'autoscaling.k8s.io/v1',
-  kind: 'VerticalPodAutoscaler',
-  plural: 'verticalpodautoscalers',
-};
+interface VpaSpec {
+  readonly targetRef?: { readonly kind?: string; readonly name?: string };
+  readonly updatePolicy?: { readonly updateMode?: string };
+}
 
-const getVpaListRef = ({ target }: RuleContext): ListRef => createListRef(VERTICAL_POD_AUTOSCALER, target.namespace);
-
-/**
- * Describes how a VerticalPodAutoscaler in this `updateMode` affects the rollout. Returns null for `Off`, which only
- * makes recommendations.
- */
-const describeVpaEffect = (mode: string): string | null => {
-  if (mode === 'Off') return null;
+/** Describes how a VerticalPodAutoscaler that applies its recommendations in this `updateMode` affects the rollout. */
+const describeVpaEffect = (mode: string): string => {
   const resourceMismatchText =
     'only stable gets its resource recommendations, so the two versions may differ in CPU and memory';
   return mode === 'Initial'
@@ -25,29 +16,22 @@ const describeVpaEffect = (mode: string): string | null => {
     : `it may restart stable's pods at any time, and ${resourceMismatchText}`;
 };
 
-export const verticalAutoscalerCheck: ClusterCheck = {
+export const verticalAutoscalerCheck = defineRule({
   name: 'vertical-autoscaler',
-  reads: (context) => [getVpaListRef(context)],
-  permissions: [
+  lists: [
     {
-      group: 'autoscaling.k8s.io',
-      resource: 'verticalpodautoscalers',
-      verbs: [],
-      optional: ['list'],
+      kind: { apiVersion: 'autoscaling.k8s.io/v1', kind: 'VerticalPodAutoscaler', plural: 'verticalpodautoscalers' },
       why: "detect a VerticalPodAutoscaler that restarts stable's pods",
     },
   ],
-  find: (context, cache) =>
-    getCachedList(cache, getVpaListRef(context)).flatMap((object) => {
-      const { targetRef, updatePolicy } = asRecord(object['spec']);
-      const { kind, name } = asRecord(targetRef);
-      if (kind !== 'Deployment' || name !== context.target.deployment) return [];
-      const mode = asString(asRecord(updatePolicy)['updateMode']) ?? 'Auto';
-      const effect = describeVpaEffect(mode);
-      if (effect === null) return [];
-      const where = `VerticalPodAutoscaler ${context.target.namespace}/${toSanitizedLine(object.metadata.name)}`;
-      const message = `${where} targets stable (updateMode ${toSanitizedLine(mode)}): ${effect}.`;
-      const advice = 'Set updateMode: Off during the release.';
-      return [createFinding('vpa-on-stable', where, message, advice)];
-    }),
-};
+  check: ({ target }, report, autoscalers) => {
+    for (const { metadata, spec } of autoscalers ?? []) {
+      const { targetRef, updatePolicy }: VpaSpec = asRecord(spec);
+      const mode = updatePolicy?.updateMode ?? 'Auto';
+      if (targetRef?.kind !== 'Deployment' || targetRef.name !== target.deployment || mode === 'Off') continue;
+      const where = `VerticalPodAutoscaler ${target.namespace}/${toSanitizedLine(metadata.name)}`;
+      const message = `${where} targets stable (updateMode ${toSanitizedLine(mode)}): ${describeVpaEffect(mode)}.`;
+      report('vpa-on-stable', { where, message, advice: 'Set updateMode: Off during the release.' });
+    }
+  },
+});

@@ -7,12 +7,13 @@ import {
   type ObjectRef,
   toCacheKey,
 } from '../../../src/kube/objects/objects.ts';
-import type { Plan } from '../../../src/model/plan.ts';
+import type { Plan, Target } from '../../../src/model/plan.ts';
 import type { Spec } from '../../../src/model/spec.ts';
 import type { ClusterCheck } from '../../../src/ports/rule.ts';
 import { selectServedPathKinds } from '../../../src/preflight/path-kinds.ts';
 import { mergeCaches } from '../../../src/rollout/reconciler/observe.ts';
 import { routers } from '../../../src/routers/index.ts';
+import { type CheckContext, collectFindings, type ReportFinding } from '../../../src/rules/define-rule.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
 import { buildTestSpec } from '../../fakes/spec.ts';
 import { buildThreeStepPlan } from '../rollout/plan.ts';
@@ -104,6 +105,16 @@ export const runClusterCheck = (check: ClusterCheck, setup: ClusterCheckSetup = 
   const refs = [...check.reads(context, cacheWithSamplePod), ...(check.optional?.(context, cacheWithSamplePod) ?? [])];
   return check.find(context, mergeCaches(cacheWithSamplePod, buildListCache(refs, objects, unread)));
 };
+
+/** Runs one part of a cluster check against these cached objects, without a plan. */
+export const runCheckPart = (
+  check: (context: CheckContext, report: ReportFinding) => void,
+  cache: ObjectCache,
+  target: Target,
+): readonly Finding[] =>
+  collectFindings((report) =>
+    check({ spec: buildTestSpec(), target, plan: null, fields: {}, paths: [], cache }, report),
+  );
 
 /** Formats each finding as its severity, its reason code and the `allow` value that overrides it, if any. */
 export const summarizeFindings = (findings: readonly Finding[]): readonly string[] =>

@@ -11,6 +11,7 @@ import {
   buildHealthyDeployment,
   resolveTargetOrThrow,
 } from '../../workloads/deployment/world.ts';
+import { runCheckPart } from '../run-cluster-check.ts';
 
 const LABELS = { app: 'checkout', version: 'v1' };
 const CLUSTER_OBJECTS = [
@@ -34,7 +35,7 @@ const checkWithPodLabels = (labels: Readonly<Record<string, string>> | null) => 
     [SUBSET_RULE],
   ] as const;
   const cache = buildCacheForTarget(target, CLUSTER_OBJECTS);
-  return checkDestinationRules({ ...cache, lists: new Map([...cache.lists, rules]) }, target);
+  return runCheckPart(checkDestinationRules, { ...cache, lists: new Map([...cache.lists, rules]) }, target);
 };
 
 describe("a DestinationRule subset that selects stable's pods", () => {
@@ -66,7 +67,7 @@ describe('consistentHash in a DestinationRule', () => {
     const rule = buildTrackedPolicy('DestinationRule', 'held', { host: 'checkout', ...spec });
     const rules = [toCacheKey(createListRef(COPIED_RESOURCE_KINDS.DestinationRule, target.namespace)), [rule]] as const;
     const cache = buildCacheForTarget(target, CLUSTER_OBJECTS);
-    return checkDestinationRules({ ...cache, lists: new Map([...cache.lists, rules]) }, target)
+    return runCheckPart(checkDestinationRules, { ...cache, lists: new Map([...cache.lists, rules]) }, target)
       .filter(({ severity }) => severity === 'warning')
       .map(formatRouteFindingLine);
   };

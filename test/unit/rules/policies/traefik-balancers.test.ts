@@ -9,6 +9,7 @@ import {
 import { checkTraefikSharedBalancers } from '../../../../src/rules/policies/services.ts';
 import { buildRouterTarget } from '../../routers/routes.ts';
 import { buildObjectForRef } from '../../routers/weighted-backends.ts';
+import { runCheckPart } from '../run-cluster-check.ts';
 
 const INGRESS_ROUTE_KIND = { apiVersion: 'traefik.io/v1alpha1', kind: 'IngressRoute', plural: 'ingressroutes' };
 const TRAEFIK_SERVICE_KIND = { ...INGRESS_ROUTE_KIND, kind: 'TraefikService', plural: 'traefikservices' };
@@ -40,7 +41,7 @@ const runCheck = (otherObjects: readonly KubeObject[], releasedRouteNames: reado
       ],
     ]),
   };
-  return checkTraefikSharedBalancers(cache, target);
+  return runCheckPart(checkTraefikSharedBalancers, cache, target);
 };
 
 describe('load balancers that Traefik would merge into one', () => {

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { createListRef, createObjectRef, type KubeObject, toCacheKey } from '../../../../src/kube/objects/objects.ts';
 import { checkCanaryIngressesInOtherNamespaces } from '../../../../src/rules/routes/bypass-paths.ts';
 import { buildThreeStepPlan } from '../../rollout/plan.ts';
-import { summarizeFindings } from '../run-cluster-check.ts';
+import { runCheckPart, summarizeFindings } from '../run-cluster-check.ts';
 
 const INGRESS = { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', plural: 'ingresses' };
 const STABLE_INGRESS_REF = createObjectRef(INGRESS, 'shop', 'checkout');
@@ -22,12 +22,13 @@ const buildIngress = (
 
 const runCheck = (clusterIngresses: readonly KubeObject[] | null) =>
   summarizeFindings(
-    checkCanaryIngressesInOtherNamespaces(
-      { ...buildThreeStepPlan().target, router: 'nginx', routes: [STABLE_INGRESS_REF] },
+    runCheckPart(
+      checkCanaryIngressesInOtherNamespaces,
       {
         objects: new Map([[toCacheKey(STABLE_INGRESS_REF), buildIngress('shop', { canary: 'false' })]]),
         lists: new Map(clusterIngresses === null ? [] : [[toCacheKey(createListRef(INGRESS, '')), clusterIngresses]]),
       },
+      { ...buildThreeStepPlan().target, router: 'nginx', routes: [STABLE_INGRESS_REF] },
     ),
   );
 

@@ -11,7 +11,7 @@ import {
   buildOwnedReplicaSet,
   resolveTargetOrThrow,
 } from '../../workloads/deployment/world.ts';
-import { summarizeFindings } from '../run-cluster-check.ts';
+import { runCheckPart, summarizeFindings } from '../run-cluster-check.ts';
 
 const buildGatedDeployment = (conditionType: string): KubeObject => {
   const stable = buildHealthyDeployment();
@@ -35,7 +35,13 @@ const checkReadinessGate = (gate: string, isGateOnPod = true) => {
     [toCacheKey(createListRef(POD, target.namespace)), [running]],
   ]);
   const cache = mergeCaches(buildCacheForTarget(target, objects), { objects: new Map(), lists });
-  return summarizeFindings(checkTargetGroupReadinessGates(cache, target, parseDeployment(stable)));
+  return summarizeFindings(
+    runCheckPart(
+      (context, report) => checkTargetGroupReadinessGates(context, report, parseDeployment(stable)),
+      cache,
+      target,
+    ),
+  );
 };
 
 const LEGACY_ALB_GATE = 'target-health.alb.ingress.k8s.aws/shop_checkout_80';
