@@ -1,7 +1,8 @@
 import type { ClusterCheck } from '../ports/rule.ts';
-import { gitopsCheck } from './gitops/gitops.ts';
-import { disruptionBudgetsCheck, monitorsCheck, networkPoliciesCheck } from './policies/copied.ts';
+import { gitopsCheck } from './gitops/ownership.ts';
+import { disruptionBudgetsCheck, networkPoliciesCheck } from './policies/copied.ts';
 import { meshPoliciesCheck } from './policies/mesh.ts';
+import { monitorsCheck } from './policies/monitors.ts';
 import { networkPluginsCheck } from './policies/network-plugins.ts';
 import { previewPoliciesCheck } from './policies/preview.ts';
 import { gatewayPoliciesCheck } from './policies/services.ts';

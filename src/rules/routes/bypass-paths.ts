@@ -1,15 +1,13 @@
 import type { Finding } from '../../findings/finding.ts';
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../kube/objects/managed.ts';
-import { isNginxCanaryIngress, readIngressClass } from '../../kube/objects/nginx-ingress.ts';
+import { isNginxCanaryIngress } from '../../kube/objects/nginx-ingress.ts';
 import {
   createListRef,
-  formatObjectRef,
   getApiGroup,
   getCachedList,
   getCachedObject,
   type KubeObject,
-  type ListRef,
   type ResourceKind,
   SERVICE,
 } from '../../kube/objects/objects.ts';
@@ -20,7 +18,6 @@ import { getPodLabelsByVersion } from '../../workloads/deployment/canary/coverag
 import { findVersionDeployment } from '../../workloads/deployment/canary/version-objects.ts';
 import { canPodReceiveServiceTraffic, isMetricsOnlyService } from '../../workloads/deployment/read/ports.ts';
 import { serviceSelectsLabels } from '../../workloads/deployment/read/selectors.ts';
-import { toSanitizedLine } from '../../workloads/deployment/read/shape.ts';
 import {
   buildOptionalListPermission,
   type CheckContext,
@@ -28,50 +25,7 @@ import {
   getListedObjects,
   type ReportFinding,
 } from '../define-rule.ts';
-
-/**
- * With ingress-nginx, Ingresses are listed in all namespaces. Most credentials lack that permission, so the read is
- * optional.
- */
-const listClusterWideIngressReads = ({ router, routes }: Target): readonly ListRef[] =>
-  router === 'nginx' ? routes.slice(0, 1).map((ref) => createListRef(ref, '')) : [];
-
-const listIngressHostPaths = (object: KubeObject): readonly { readonly place: string; readonly service: unknown }[] =>
-  (asBuiltInKind('Ingress', object).spec?.rules ?? []).flatMap(({ host, http }) =>
-    (http?.paths ?? []).map(({ path, backend }) => ({
-      place: `${host || '*'}${path || '/'}`,
-      service: backend.service?.name,
-    })),
-  );
-
-/**
- * ingress-nginx matches a canary Ingress to a rule by host and path, across namespaces
- * (https://github.com/kubernetes/ingress-nginx/issues/9944). The router itself checks the rollout's own namespace.
- */
-export const checkCanaryIngressesInOtherNamespaces = ({ cache, target }: CheckContext, report: ReportFinding): void => {
-  const canaryIngresses = listClusterWideIngressReads(target)
-    .flatMap((ref) => getCachedList(cache, ref))
-    .filter((ingress) => isNginxCanaryIngress(ingress) && ingress.metadata.namespace !== target.namespace);
-  for (const ref of target.routes) {
-    const route = getCachedObject(cache, ref);
-    if (route === null) continue;
-    const stableHostPaths = listIngressHostPaths(route)
-      .filter(({ service }) => service === target.service)
-      .map(({ place }) => place);
-    for (const canaryIngress of canaryIngresses) {
-      if (readIngressClass(canaryIngress) !== readIngressClass(route)) continue;
-      const conflict = listIngressHostPaths(canaryIngress).find(({ place }) => stableHostPaths.includes(place));
-      if (conflict === undefined) continue;
-      const name = `Ingress ${canaryIngress.metadata.namespace}/${canaryIngress.metadata.name}`;
-      report('nginx-canary-elsewhere', {
-        where: formatObjectRef(ref),
-        message: `${formatObjectRef(ref)}: ${name} is already a canary for ${toSanitizedLine(conflict.place)}, and a rule can have only one.`,
-        advice: `Delete ${name}. The rollout creates its own canary Ingress.`,
-        allow: 'canary-elsewhere',
-      });
-    }
-  }
-};
+import { checkCanaryIngressesInOtherNamespaces, listClusterWideIngressReads } from './canary-ingresses.ts';
 
 const describeExternalAddress = (service: KubeObject): string | null => {
   if (asBuiltInKind('Service', service).spec?.type === 'LoadBalancer') return 'is of type LoadBalancer';

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { downgradeAllowedErrors } from '../../../src/findings/allow.ts';
 import { createObjectRef, HORIZONTAL_POD_AUTOSCALER } from '../../../src/kube/objects/objects.ts';
-import { gitopsCheck } from '../../../src/rules/gitops/gitops.ts';
+import { gitopsCheck } from '../../../src/rules/gitops/ownership.ts';
 import { UNGATED_ROLLOUT_POLICY } from '../../fakes/rollout-policy.ts';
 import { buildThreeStepPlan } from '../rollout/plan.ts';
 import { buildRuleMatcher, stringWithWordsInOrder } from '../workloads/deployment/world.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { COPIED_RESOURCE_KINDS } from '../../../../src/kube/objects/copied-kinds.ts';
 import { createListRef, toCacheKey } from '../../../../src/kube/objects/objects.ts';
-import { checkDestinationRules } from '../../../../src/rules/policies/unapplied-routes.ts';
+import { checkDestinationRules } from '../../../../src/rules/policies/destination-rules.ts';
 import type { Json } from '../../../../src/util/units.ts';
 import { formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
 import { buildTrackedPolicy } from '../../workloads/deployment/policies.ts';

@@ -10,9 +10,11 @@ import {
 } from '../../../../src/kube/objects/objects.ts';
 import type { Target } from '../../../../src/model/plan.ts';
 import { COPIED_KINDS, type CopiedKind } from '../../../../src/model/spec.ts';
-import { disruptionBudgetsCheck, monitorsCheck, networkPoliciesCheck } from '../../../../src/rules/policies/copied.ts';
+import { parseCalicoSelector } from '../../../../src/rules/policies/calico-selector.ts';
+import { disruptionBudgetsCheck, networkPoliciesCheck } from '../../../../src/rules/policies/copied.ts';
 import { meshPoliciesCheck } from '../../../../src/rules/policies/mesh.ts';
-import { networkPluginsCheck, parseCalicoSelector } from '../../../../src/rules/policies/network-plugins.ts';
+import { monitorsCheck } from '../../../../src/rules/policies/monitors.ts';
+import { networkPluginsCheck } from '../../../../src/rules/policies/network-plugins.ts';
 import { gatewayPoliciesCheck } from '../../../../src/rules/policies/services.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
 import { formatRouteFindingLine } from '../../../conformance/router-fixture.ts';

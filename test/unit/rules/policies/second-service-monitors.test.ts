@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Finding } from '../../../../src/findings/finding.ts';
 import { createObjectRef, type KubeObject, SERVICE } from '../../../../src/kube/objects/objects.ts';
-import { monitorsCheck } from '../../../../src/rules/policies/copied.ts';
+import { monitorsCheck } from '../../../../src/rules/policies/monitors.ts';
 import { deploymentWorkload } from '../../../../src/workloads/index.ts';
 import { buildTestSpec } from '../../../fakes/spec.ts';
 import { P99_THRESHOLD_METRIC } from '../../rollout/plan.ts';

@@ -6,7 +6,7 @@ import {
   type ObjectRef,
   toCacheKey,
 } from '../../../../src/kube/objects/objects.ts';
-import { checkTraefikSharedBalancers } from '../../../../src/rules/policies/services.ts';
+import { checkTraefikSharedBalancers } from '../../../../src/rules/policies/traefik-balancers.ts';
 import { buildRouterTarget } from '../../routers/routes.ts';
 import { buildObjectForRef } from '../../routers/weighted-backends.ts';
 import { runCheckPart } from '../run-cluster-check.ts';

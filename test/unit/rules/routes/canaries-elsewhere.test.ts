@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { createListRef, createObjectRef, type KubeObject, toCacheKey } from '../../../../src/kube/objects/objects.ts';
-import { checkCanaryIngressesInOtherNamespaces } from '../../../../src/rules/routes/bypass-paths.ts';
+import { checkCanaryIngressesInOtherNamespaces } from '../../../../src/rules/routes/canary-ingresses.ts';
 import { buildThreeStepPlan } from '../../rollout/plan.ts';
 import { runCheckPart, summarizeFindings } from '../run-cluster-check.ts';
 

@@ -1,7 +1,7 @@
 // The golden file holds the message variants that differ only in their wording.
 import { expect, test } from 'vitest';
 import { RESOURCE_QUOTA } from '../../../../src/kube/objects/objects.ts';
-import { gitopsCheck } from '../../../../src/rules/gitops/gitops.ts';
+import { gitopsCheck } from '../../../../src/rules/gitops/ownership.ts';
 import { capacityCheck } from '../../../../src/rules/workload/capacity.ts';
 import { strategyCheck } from '../../../../src/rules/workload/strategy.ts';
 import { parseDeployment } from '../../../../src/workloads/deployment/read/shape.ts';

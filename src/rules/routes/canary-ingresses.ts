@@ -1,0 +1,59 @@
+// Detects ingress-nginx canary Ingresses in other namespaces that claim the same host and path as the route.
+
+import { asBuiltInKind } from '../../kube/objects/built-in.ts';
+import { isNginxCanaryIngress, readIngressClass } from '../../kube/objects/nginx-ingress.ts';
+import {
+  createListRef,
+  formatObjectRef,
+  getCachedList,
+  getCachedObject,
+  type KubeObject,
+  type ListRef,
+} from '../../kube/objects/objects.ts';
+import type { Target } from '../../model/plan.ts';
+import { toSanitizedLine } from '../../workloads/deployment/read/shape.ts';
+import type { CheckContext, ReportFinding } from '../define-rule.ts';
+
+/**
+ * With ingress-nginx, Ingresses are listed in all namespaces. Most credentials lack that permission, so the read is
+ * optional.
+ */
+export const listClusterWideIngressReads = ({ router, routes }: Target): readonly ListRef[] =>
+  router === 'nginx' ? routes.slice(0, 1).map((ref) => createListRef(ref, '')) : [];
+
+const listIngressHostPaths = (object: KubeObject): readonly { readonly place: string; readonly service: unknown }[] =>
+  (asBuiltInKind('Ingress', object).spec?.rules ?? []).flatMap(({ host, http }) =>
+    (http?.paths ?? []).map(({ path, backend }) => ({
+      place: `${host || '*'}${path || '/'}`,
+      service: backend.service?.name,
+    })),
+  );
+
+/**
+ * ingress-nginx matches a canary Ingress to a rule by host and path, across namespaces
+ * (https://github.com/kubernetes/ingress-nginx/issues/9944). The router itself checks the rollout's own namespace.
+ */
+export const checkCanaryIngressesInOtherNamespaces = ({ cache, target }: CheckContext, report: ReportFinding): void => {
+  const canaryIngresses = listClusterWideIngressReads(target)
+    .flatMap((ref) => getCachedList(cache, ref))
+    .filter((ingress) => isNginxCanaryIngress(ingress) && ingress.metadata.namespace !== target.namespace);
+  for (const ref of target.routes) {
+    const route = getCachedObject(cache, ref);
+    if (route === null) continue;
+    const stableHostPaths = listIngressHostPaths(route)
+      .filter(({ service }) => service === target.service)
+      .map(({ place }) => place);
+    for (const canaryIngress of canaryIngresses) {
+      if (readIngressClass(canaryIngress) !== readIngressClass(route)) continue;
+      const conflict = listIngressHostPaths(canaryIngress).find(({ place }) => stableHostPaths.includes(place));
+      if (conflict === undefined) continue;
+      const name = `Ingress ${canaryIngress.metadata.namespace}/${canaryIngress.metadata.name}`;
+      report('nginx-canary-elsewhere', {
+        where: formatObjectRef(ref),
+        message: `${formatObjectRef(ref)}: ${name} is already a canary for ${toSanitizedLine(conflict.place)}, and a rule can have only one.`,
+        advice: `Delete ${name}. The rollout creates its own canary Ingress.`,
+        allow: 'canary-elsewhere',
+      });
+    }
+  }
+};
