@@ -48,7 +48,8 @@ export const checkMetricsCredentialsExpiry = (
       ? plan.metrics.filter((metric) => !metric.dryRun && metric.onNoData !== 'ignore')
       : [];
   const dependsOnProvider = decidingMetrics.some(({ kind }) => kind === 'measured' || !scrapesPods);
-  return (source?.credentialEnds?.() ?? []).flatMap(({ where, at, isKnown, from, advice }): readonly Finding[] => {
+  const findings: Finding[] = [];
+  for (const { where, at, isKnown, from, advice } of source?.credentialEnds?.() ?? []) {
     const remainingMs = Math.max(0, at - now);
     const requiredMs = estimateMinRolloutDuration(plan) + (from === 'login' ? readyMs : 0);
     const timingText = isKnown
@@ -57,13 +58,15 @@ export const checkMetricsCredentialsExpiry = (
     const expiryText = `The metrics credentials cannot be refreshed and ${timingText}`;
     if (remainingMs < requiredMs && isKnown && (from === 'login' || dependsOnProvider)) {
       const message = `${expiryText}. The rollout needs about ${formatRoundedDuration(requiredMs)}, so the canary analysis could not finish.`;
-      return [createFinding('provider-credentials-expiry', where, message, advice)];
+      findings.push(createFinding('provider-credentials-expiry', where, message, advice));
+      continue;
     }
+    if (isKnown && remainingMs >= timeoutMs) continue;
     const message = `${expiryText}. The rollout may take up to ${formatDuration(timeoutMs)} (\`timeout\`).`;
-    if (isKnown && remainingMs >= timeoutMs) return [];
     const warning = createFinding('provider-credentials-expiry', where, message, advice, { severity: 'warning' });
-    return [remainingMs < requiredMs && dependsOnProvider ? withRollbackRisk(warning, 'no-series') : warning];
-  });
+    findings.push(remainingMs < requiredMs && dependsOnProvider ? withRollbackRisk(warning, 'no-series') : warning);
+  }
+  return findings;
 };
 
 /** Formats a duration rounded to seconds, or to whole minutes from 10 minutes up. */

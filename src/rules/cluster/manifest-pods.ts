@@ -1,10 +1,12 @@
 // Detects mistakes in a pod template that the API server accepts: memory units, probe ports and image names.
+
 import { createFinding, type Finding } from '../../findings/finding.ts';
 import { withRollbackRisk } from '../../findings/rollback-risk.ts';
 import { getManifestPodTemplate } from '../../kube/objects/manifest.ts';
 import { describeLikelyImageMistake } from '../../kube/objects/unlikely-image.ts';
 import type { Manifest, Spec } from '../../model/spec.ts';
 import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
+import { collectFindings, type ReportFinding } from '../define-rule.ts';
 
 const MAX_WARNINGS = 10;
 const PODS_CANNOT_START_RISK = { rollbackRisk: { cause: 'pods-do-not-start', isCertain: true } } as const;
@@ -13,54 +15,55 @@ const PODS_CANNOT_START_RISK = { rollbackRisk: { cause: 'pods-do-not-start', isC
 export const checkPodStartProblems = (manifest: Manifest): readonly Finding[] => {
   const podSpec = asRecord(getManifestPodTemplate(manifest)['spec']);
   const containers = [...asArray(podSpec['containers']), ...asArray(podSpec['initContainers'])].map(asRecord);
-  return [checkMemoryUnits, checkProbePortNames]
-    .flatMap((check) => containers.flatMap((container) => check(container, manifest.file)))
-    .slice(0, MAX_WARNINGS);
+  const findings = collectFindings((report) => {
+    for (const container of containers) checkMemoryUnits(report, container, manifest.file);
+    for (const container of containers) checkProbePortNames(report, container, manifest.file);
+  });
+  return findings.slice(0, MAX_WARNINGS);
 };
 
 /**
  * Reports memory quantities with a missing or wrong unit. For example, `400m` is 0.4 bytes:
  * https://kubernetes.io/docs/concepts/configuration/manage-resources-containers/#meaning-of-memory
  */
-const checkMemoryUnits = (container: UnknownRecord, file: string): readonly Finding[] =>
-  ['limits', 'requests'].flatMap((section) => {
+const checkMemoryUnits = (report: ReportFinding, container: UnknownRecord, file: string): void => {
+  for (const section of ['limits', 'requests']) {
     const memory = asRecord(asRecord(container['resources'])[section])['memory'];
     const [, number, milli] = /^([1-9]\d{0,4})(m?)$/.exec(String(memory)) ?? [];
-    if (number === undefined) return [];
+    if (number === undefined) continue;
     const unit = milli === '' ? 'bytes' : 'thousandths of a byte';
     const effect =
       section === 'limits'
         ? 'which is too little to start a container'
         : 'so the scheduler reserves almost no memory for it';
-    return createFinding(
-      'container-memory-unit',
-      file,
-      `\`resources.${section}.memory\` of container \`${String(container['name'])}\` is ${number} ${unit}, ${effect}.`,
-      `Did you mean \`${number}Mi\`?`,
-      section === 'limits' ? PODS_CANNOT_START_RISK : {},
-    );
-  });
+    report('container-memory-unit', {
+      where: file,
+      message: `\`resources.${section}.memory\` of container \`${String(container['name'])}\` is ${number} ${unit}, ${effect}.`,
+      advice: `Did you mean \`${number}Mi\`?`,
+      ...(section === 'limits' ? PODS_CANNOT_START_RISK : {}),
+    });
+  }
+};
 
 /**
  * The kubelet resolves a probe's port name only in the probe's own container. See `ResolveContainerPort` in kubernetes
  * v1.36, pkg/probe/util.go.
  */
-const checkProbePortNames = (container: UnknownRecord, file: string): readonly Finding[] => {
+const checkProbePortNames = (report: ReportFinding, container: UnknownRecord, file: string): void => {
   const portNames = asArray(container['ports']).map((port) => asRecord(port)['name']);
-  return ['startupProbe', 'readinessProbe', 'livenessProbe'].flatMap((probe) => {
+  for (const probe of ['startupProbe', 'readinessProbe', 'livenessProbe']) {
     const { httpGet, tcpSocket } = asRecord(container[probe]);
     const { port } = asRecord(httpGet ?? tcpSocket);
-    if (typeof port !== 'string' || /^\d+$/.test(port) || portNames.includes(port)) return [];
+    if (typeof port !== 'string' || /^\d+$/.test(port) || portNames.includes(port)) continue;
     const preventsStart = probe !== 'livenessProbe';
     const effect = preventsStart ? 'the pods never become ready' : 'the probe can never run';
-    return createFinding(
-      'probe-port-undeclared',
-      file,
-      `The \`${probe}\` of container \`${String(container['name'])}\` uses port \`${port}\`, which the container does not declare, so ${effect}.`,
-      'Add a port with this `name` to `ports`, or use the port number.',
-      preventsStart ? PODS_CANNOT_START_RISK : {},
-    );
-  });
+    report('probe-port-undeclared', {
+      where: file,
+      message: `The \`${probe}\` of container \`${String(container['name'])}\` uses port \`${port}\`, which the container does not declare, so ${effect}.`,
+      advice: 'Add a port with this `name` to `ports`, or use the port number.',
+      ...(preventsStart ? PODS_CANNOT_START_RISK : {}),
+    });
+  }
 };
 
 const listRequestedImages = ({ images, manifest }: Pick<Spec, 'images' | 'manifest'>): readonly string[] => {
@@ -75,10 +78,13 @@ const listRequestedImages = ({ images, manifest }: Pick<Spec, 'images' | 'manife
  * Repeats the warning about a suspect image name as a finding. Config validation only logs it, but a plan must show it
  * in its report and its first line.
  */
-export const checkSuspectImageNames = (spec: Pick<Spec, 'images' | 'manifest'>): readonly Finding[] =>
-  [...new Set(listRequestedImages(spec))].flatMap((image) => {
+export const checkSuspectImageNames = (spec: Pick<Spec, 'images' | 'manifest'>): readonly Finding[] => {
+  const findings: Finding[] = [];
+  for (const image of new Set(listRequestedImages(spec))) {
     const hint = describeLikelyImageMistake(image);
-    if (hint === null) return [];
+    if (hint === null) continue;
     const message = `\`${image}\` ${hint}`;
-    return withRollbackRisk(createFinding('image-name-suspect', 'image', message), 'image');
-  });
+    findings.push(withRollbackRisk(createFinding('image-name-suspect', 'image', message), 'image'));
+  }
+  return findings;
+};

@@ -1,4 +1,5 @@
 // Determines whether a PromQL selector that has no series can ever match.
+
 import { createFinding, type Finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import type { LabelMatcher } from '../../promql/matcher.ts';
@@ -118,15 +119,12 @@ export const checkEmptySelector = async (
           ...EMPTY_DIAGNOSIS,
           findings: [await buildUnknownLabelFinding(seriesIndex, emptySelector, unmatched, labelPresence)],
         };
-      const valueDiagnosis =
-        hasSeriesExisted(labelPresence) && distinctMatchers.includes(matcher)
-          ? await checkUnknownLabelValue(seriesIndex, emptySelector, unmatched)
-          : EMPTY_DIAGNOSIS;
+      if (!hasSeriesExisted(labelPresence) || !distinctMatchers.includes(matcher)) return EMPTY_DIAGNOSIS;
+      const valueDiagnosis = await checkUnknownLabelValue(seriesIndex, emptySelector, unmatched);
+      if (others.length > 0) return valueDiagnosis;
       // Without other selectors, a matcher may name pods or a Service that have had no failure yet, so only errors are
       // kept.
-      return others.length > 0
-        ? valueDiagnosis
-        : { ...valueDiagnosis, findings: valueDiagnosis.findings.filter(isErrorFinding) };
+      return { ...valueDiagnosis, findings: valueDiagnosis.findings.filter(isErrorFinding) };
     }),
   );
   return mergeDiagnoses(diagnoses);
@@ -182,14 +180,12 @@ const checkLabelsOnlyOtherAppsUse = async (
       }
       // A wrong value is reported only if the correction is obvious, because stable's earlier pods may have had any
       // value.
-      const corrections = stableLabelData.flatMap(({ values }) => {
+      for (const { values } of stableLabelData) {
         const prediction = predictFutureMatch(matcher, values);
-        const hasClearCorrection = prediction.kind === 'never' && prediction.instead !== null;
-        return hasClearCorrection
-          ? [buildImpossibleValueFinding(emptySelector, metric, matcher, values, prediction.instead)]
-          : [];
-      });
-      return corrections.slice(0, 1);
+        if (prediction.kind === 'never' && prediction.instead !== null)
+          return [buildImpossibleValueFinding(emptySelector, metric, matcher, values, prediction.instead)];
+      }
+      return [];
     }),
   );
   return findingLists.flat();
@@ -212,16 +208,9 @@ const checkRemovedLabels = async (
         buildLabelExistsMatcher(matcher),
         negateMatcher(matcher),
       ]);
-      return nonMatchingPresence === 'past'
-        ? [
-            await buildUnknownLabelFinding(
-              seriesIndex,
-              emptySelector,
-              { metric, matcher, hasStableSeries: true },
-              nonMatchingPresence,
-            ),
-          ]
-        : [];
+      if (nonMatchingPresence !== 'past') return [];
+      const unmatched = { metric, matcher, hasStableSeries: true };
+      return [await buildUnknownLabelFinding(seriesIndex, emptySelector, unmatched, nonMatchingPresence)];
     }),
   );
   return { ...EMPTY_DIAGNOSIS, findings: findingLists.flat() };
@@ -377,12 +366,12 @@ const checkUnknownLabelValue = async (
     };
   const valuesText = describeLabelValues(matcher, values);
   const message = `matches nothing yet: no series of ${formatMetricText(metric)} has ${formatMetricCodeSpan(matcher.text)}; ${valuesText}. Until one does, ${emptySelector.effect}.`;
-  return prediction.kind === 'will'
-    ? { ...EMPTY_DIAGNOSIS, notices: [buildSelectorFinding('value', emptySelector, 'warning', message, null)] }
-    : {
-        ...EMPTY_DIAGNOSIS,
-        findings: [buildSelectorFinding('value', emptySelector, 'warning', message, 'Check the label value.')],
-      };
+  if (prediction.kind === 'will')
+    return { ...EMPTY_DIAGNOSIS, notices: [buildSelectorFinding('value', emptySelector, 'warning', message, null)] };
+  return {
+    ...EMPTY_DIAGNOSIS,
+    findings: [buildSelectorFinding('value', emptySelector, 'warning', message, 'Check the label value.')],
+  };
 };
 
 const buildImpossibleValueFinding = (

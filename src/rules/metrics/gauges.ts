@@ -34,11 +34,13 @@ export const checkGaugesUsedAsCounters = (
     query.kind === 'latency'
       ? [['histogram', query.histogram] as const]
       : [['requests', query.requests] as const, ['failures', query.failures] as const];
-  return selectors.flatMap(([key, text]) => {
+  const findings: Finding[] = [];
+  for (const [key, text] of selectors) {
     const name = listQuerySelectors(text)[0]?.metric ?? null;
     const reason = name === null ? null : explainGauge(name);
-    return reason === null ? [] : [buildGaugeFinding(query, key, `${name} ${reason}`)];
-  });
+    if (reason !== null) findings.push(buildGaugeFinding(query, key, `${name} ${reason}`));
+  }
+  return findings;
 };
 
 /**

@@ -1,4 +1,5 @@
 // Detects negative PromQL label matchers that exclude nothing.
+
 import { createFinding, type Finding } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
 import type { LabelMatcher } from '../../promql/matcher.ts';
@@ -69,22 +70,19 @@ export const checkMatcherExcludesSuccesses = (
   stableSeries: readonly LabelledSeries[],
 ): readonly Finding[] => {
   const parsedSelector = compileSelector(selector);
-  return (parsedSelector.ok ? parsedSelector.value.matchers : []).flatMap(
-    ({ text, label, operator, matches }): readonly Finding[] => {
-      const values = [...new Set(stableSeries.flatMap(({ labels }) => labels[label] ?? []))];
-      const successValues = SUCCESS_SPELLINGS.find((spelling) => spelling.some((value) => values.includes(value)));
-      const isMeantToExcludeSuccesses = operator.startsWith('!') && !SUCCESS_SPELLINGS.flat().every(matches);
-      if (!isMeantToExcludeSuccesses || successValues === undefined || !successValues.every(matches)) return [];
-      const suggestion = successValues.length === 1 ? `${label}!="${successValues[0]}"` : `${label}=~"5.."`;
-      return [
-        createFinding(
-          'selector-keeps-successes',
-          where,
-          `${formatMetricCodeSpan(text)} excludes no successes, so every request counts as a failure: ${formatMetricText(label)} is ${formatLabelValues(values)}.`,
-          `Use ${formatMetricCodeSpan(suggestion)}.`,
-          { allow: METRIC_ALLOWANCES.unseen },
-        ),
-      ];
-    },
-  );
+  if (!parsedSelector.ok) return [];
+  const findings: Finding[] = [];
+  for (const { text, label, operator, matches } of parsedSelector.value.matchers) {
+    const values = [...new Set(stableSeries.flatMap(({ labels }) => labels[label] ?? []))];
+    const successValues = SUCCESS_SPELLINGS.find((spelling) => spelling.some((value) => values.includes(value)));
+    const isMeantToExcludeSuccesses = operator.startsWith('!') && !SUCCESS_SPELLINGS.flat().every(matches);
+    if (!isMeantToExcludeSuccesses || successValues === undefined || !successValues.every(matches)) continue;
+    const suggestion = successValues.length === 1 ? `${label}!="${successValues[0]}"` : `${label}=~"5.."`;
+    const message = `${formatMetricCodeSpan(text)} excludes no successes, so every request counts as a failure: ${formatMetricText(label)} is ${formatLabelValues(values)}.`;
+    const advice = `Use ${formatMetricCodeSpan(suggestion)}.`;
+    findings.push(
+      createFinding('selector-keeps-successes', where, message, advice, { allow: METRIC_ALLOWANCES.unseen }),
+    );
+  }
+  return findings;
 };
