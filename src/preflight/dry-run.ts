@@ -2,7 +2,7 @@
 
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { listChangedPaths } from '../kube/objects/changed-paths.ts';
-import type { FencingGuard } from '../kube/objects/fencing-tokens.ts';
+import { createFencingGuard, type FencingGuard } from '../kube/objects/fencing-tokens.ts';
 import { buildAddOperation } from '../kube/objects/json-patch.ts';
 import {
   formatObjectRef,
@@ -26,6 +26,8 @@ import { listRouterCreatedRefs, selectDryRunnableRequests } from '../rollout/rec
 import { buildWatchdogDryRunRequests } from '../rollout/reconciler/watchdog.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import { isRecord, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
+import type { PreflightInput } from './context.ts';
+import { withManifestLocationAdvice } from './validate-references.ts';
 
 /** The fencing token for dry runs. */
 export const DRY_RUN_TOKEN = 'dry-run';
@@ -97,6 +99,19 @@ export const buildPlannedWrites = ({
       result.ok ? [] : [createFinding('route-write-impossible', 'plan', result.problem)],
     ),
   };
+};
+
+/** Dry-runs the plan's writes. If a rejection names an object that the manifest defines, the advice gives its line. */
+export const checkWritesAreAdmitted = async (
+  { spec, cluster, workload, watchdog, signal }: PreflightInput,
+  router: TrafficRouter,
+  plan: Plan,
+  cache: ObjectCache,
+): Promise<readonly Finding[]> => {
+  const { namespace, deployment, rolloutId } = plan.target;
+  const guard = createFencingGuard(namespace, deployment, DRY_RUN_TOKEN, rolloutId);
+  const findings = await dryRunPlannedWrites({ cluster, router, workload, watchdog, guard, seen: cache, plan }, signal);
+  return findings.map((finding) => withManifestLocationAdvice(finding, spec.manifest));
 };
 
 /** A dry run can fail on a concurrent write or a broken connection. It changes nothing, so it is safe to retry. */

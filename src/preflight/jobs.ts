@@ -18,9 +18,7 @@ import type { Cluster } from '../ports/cluster.ts';
 import { buildJobPlaceholderValues } from '../rollout/reconciler/jobs.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import { asRecord, type UnknownRecord } from '../util/shape.ts';
-import type { PreflightResult } from './preflight.ts';
-
-type ReadyPreflight = Extract<PreflightResult, { kind: 'ready' }>;
+import type { PreflightResult, ReadyPreflight } from './preflight.ts';
 
 interface JobCheckInput {
   readonly spec: Pick<Spec, 'command' | 'jobs' | 'surroundings'>;

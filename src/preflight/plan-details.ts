@@ -24,11 +24,9 @@ import { bindMetricQueries } from '../rollout/reconciler/sampling.ts';
 import type { Ms } from '../util/units.ts';
 import { buildPlannedWrites, listWrittenFields } from './dry-run.ts';
 import { readMetricHistory } from './history.ts';
-import type { PreflightResult } from './preflight.ts';
+import type { ReadyPreflight } from './preflight.ts';
 
 type ObjectChange = PlanDetails['touches'][number];
-
-type ReadyPreflight = Extract<PreflightResult, { kind: 'ready' }>;
 
 /** The length of stable's history that the forecast uses. */
 const FORECAST_HISTORY_MS: Ms = 3 * 3_600_000;

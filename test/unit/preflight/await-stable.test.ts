@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
-import { readNamespaceWhenSettled } from '../../../src/preflight/preflight.ts';
+import { readNamespaceWhenSettled } from '../../../src/preflight/discover-namespace.ts';
 import { deploymentWorkload } from '../../../src/workloads/index.ts';
 import { createFakeCluster, type FakeCluster } from '../../fakes/cluster.ts';
 import { createUnabortedSignal } from '../rollout/reconciler/adapters.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import type { KubeObject } from '../../../src/kube/objects/objects.ts';
 import type { StepSpec } from '../../../src/model/spec.ts';
-import { resolveWeightGranularity } from '../../../src/preflight/preflight.ts';
+import { resolveWeightGranularity } from '../../../src/preflight/weight-granularity.ts';
 import { nginxRouter } from '../../../src/routers/nginx/nginx.ts';
 import { openshiftRouter } from '../../../src/routers/openshift.ts';
 import { readSnapshotIntoCache } from '../../conformance/world.ts';

@@ -1,7 +1,7 @@
 import { expect } from 'vitest';
 import type { Cluster } from '../../../src/ports/cluster.ts';
 import type { Workload } from '../../../src/ports/workload.ts';
-import type { PreflightInput } from '../../../src/preflight/preflight.ts';
+import type { PreflightInput } from '../../../src/preflight/context.ts';
 import { createFakeClock } from '../../fakes/clock.ts';
 import { buildTestObservation } from '../../fakes/rollout.ts';
 import { buildTestSpec } from '../../fakes/spec.ts';

@@ -1,0 +1,37 @@
+// Declares the input that the pre-flight steps share.
+
+import type { Finding } from '../findings/finding.ts';
+import type { Permission } from '../kube/objects/objects.ts';
+import type { RunInfo } from '../model/plan.ts';
+import type { Spec } from '../model/spec.ts';
+import type { Cluster } from '../ports/cluster.ts';
+import type { MetricsProvider } from '../ports/metrics-provider.ts';
+import type { Preset } from '../ports/preset.ts';
+import type { ClusterCheck, RuleContext } from '../ports/rule.ts';
+import type { Watchdog } from '../ports/watchdog.ts';
+import type { Workload } from '../ports/workload.ts';
+import type { JobDependencies, RouteSupport } from '../rollout/reconciler/context.ts';
+
+export interface PreflightInput
+  extends RouteSupport,
+    Pick<JobDependencies, 'clock'>,
+    Partial<Pick<JobDependencies, 'log' | 'load'>> {
+  readonly spec: Spec;
+  readonly namespace: string;
+  readonly rolloutId: string;
+  readonly run: RunInfo;
+  readonly cluster: Cluster;
+  readonly workload: Workload;
+  readonly checks: readonly ClusterCheck[];
+  readonly watchdog: Watchdog | null;
+  readonly source: MetricsProvider | null;
+  readonly presets: readonly Preset[];
+  readonly sourcePermissions: readonly Permission[];
+  /** Notices about the metrics providers, which only `command: plan` reports. */
+  readonly sourceNotices: readonly Finding[];
+  readonly now: number;
+  readonly signal: AbortSignal;
+}
+
+/** The pre-flight input, with the route kinds that the cluster serves. */
+export type PreflightContext = PreflightInput & Pick<RuleContext, 'paths'>;

@@ -1,0 +1,34 @@
+// Lists the RBAC permissions that follow from the configuration, before the workload or its route is read.
+
+import { listCopyPermissions } from '../kube/objects/copied-kinds.ts';
+import type { Permission } from '../kube/objects/objects.ts';
+import { BASE_PERMISSIONS } from '../kube/objects/rbac.ts';
+import { findRouterForChoice } from './choose-route.ts';
+import type { PreflightContext } from './context.ts';
+import { listLoadTestPermissions } from './load.ts';
+import { listBypassCheckPermissions } from './path-kinds.ts';
+import { listNamedRoutePermissions } from './rbac.ts';
+import { listClusterCheckPermissions } from './run-rules.ts';
+import { listSmokeTestPermissions } from './smoke.ts';
+import { REFERENCE_PERMISSIONS } from './validate-references.ts';
+
+export const listDeclaredPermissions = (input: PreflightContext): readonly Permission[] => {
+  const { spec, routers, workload, checks, watchdog, sourcePermissions, paths } = input;
+  const permissions = [
+    ...BASE_PERMISSIONS.filter(({ resource }) => spec.podLogs !== 'off' || resource !== 'pods/log'),
+    ...workload.permissions,
+    ...listCopyPermissions(spec.surroundings.copy),
+    ...listSmokeTestPermissions(spec),
+    ...listLoadTestPermissions(spec),
+  ];
+  // The router's RBAC permissions can be listed only if `route` names the router. Otherwise they are checked after
+  // route discovery.
+  const namedRouter = findRouterForChoice(routers, spec.route);
+  if (namedRouter !== null) permissions.push(...listNamedRoutePermissions(namedRouter, spec.route));
+  permissions.push(...sourcePermissions);
+  if (spec.watchdog !== null && watchdog !== null) permissions.push(...watchdog.permissions);
+  permissions.push(...listClusterCheckPermissions(checks));
+  if (spec.manifest !== null) permissions.push(...REFERENCE_PERMISSIONS);
+  permissions.push(...listBypassCheckPermissions(paths));
+  return permissions;
+};

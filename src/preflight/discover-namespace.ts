@@ -1,0 +1,81 @@
+// Reads the namespace, and waits up to two minutes for transient errors to clear.
+
+import type { Finding } from '../findings/finding.ts';
+import type { ObjectCache } from '../kube/objects/objects.ts';
+import type { JournalEntry } from '../model/journal.ts';
+import type { Clock } from '../ports/clock.ts';
+import type { Cluster } from '../ports/cluster.ts';
+import type { Workload, WorkloadRequest } from '../ports/workload.ts';
+import { readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
+import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
+import { type Ms, ok, problem, type Result } from '../util/units.ts';
+import { withInferredService } from './choose-route.ts';
+import type { PreflightContext } from './context.ts';
+import { withDefaultPolicyCopies } from './scraped-copies.ts';
+import { checkEmptyNamespaceExists } from './validate-namespace.ts';
+import { buildWorkloadRequest } from './workload-request.ts';
+
+/**
+ * Reads the namespace's workloads, Services and policies. Returns them with the workload request, to which the policy
+ * kinds to copy and the inferred Service are added.
+ */
+export const discoverNamespace = async (
+  input: PreflightContext,
+): Promise<Result<{ readonly request: WorkloadRequest; readonly cache: ObjectCache }, Finding>> => {
+  const { spec, cluster, namespace, signal } = input;
+  const request = await withDefaultPolicyCopies(cluster, buildWorkloadRequest(input), spec.surroundings.allow, signal);
+  const discovery = await readNamespaceWhenSettled(input, request);
+  if (discovery.kind === 'failed') return problem(toApiErrorFinding(discovery.problem, discovery.what, cluster.server));
+  const { cache } = discovery;
+  const namespaceFinding = await checkEmptyNamespaceExists(cluster, cache, namespace, signal, spec.manifest !== null);
+  if (namespaceFinding !== null) return problem(namespaceFinding);
+  return ok({ request: await withInferredService(input, request, cache), cache });
+};
+
+interface DiscoveryInput {
+  readonly cluster: Cluster;
+  readonly workload: Workload;
+  readonly signal: AbortSignal;
+  readonly clock?: Clock;
+  readonly log?: (entry: JournalEntry) => void;
+}
+
+type DiscoveryResult = Awaited<ReturnType<typeof readObjectsIntoCache>>;
+
+/** The longest wait for transient errors to clear. Most pods become ready within this time. */
+const MAX_TRANSIENT_WAIT_MS: Ms = 120_000;
+const DISCOVERY_POLL_MS: Ms = 5_000;
+
+/** Returns the first error if all errors are transient, and otherwise null. */
+const findTransientError = (cache: ObjectCache, workload: Workload, request: WorkloadRequest): Finding | null => {
+  // An ambiguous Service is ignored here, because the route may identify the right one later.
+  const errors = workload
+    .resolve(cache, request)
+    .findings.filter(({ severity, code }) => severity === 'error' && code !== 'ambiguous-service');
+  return errors.every(({ passes }) => passes !== undefined) ? (errors[0] ?? null) : null;
+};
+
+/**
+ * Reads the namespace, waiting until stable's new pods are ready and terminating objects are gone. Otherwise a release
+ * that follows a scale-up, a node change or another release would need a manual re-run.
+ */
+export const readNamespaceWhenSettled = async (
+  { cluster, workload, signal, clock, log }: DiscoveryInput,
+  request: WorkloadRequest,
+): Promise<DiscoveryResult> => {
+  const readNamespace = (): Promise<DiscoveryResult> =>
+    readObjectsIntoCache(cluster, workload.discoveryReads(request), signal);
+  let discovery = await readNamespace();
+  if (clock === undefined || log === undefined) return discovery;
+  const deadline = clock.now() + MAX_TRANSIENT_WAIT_MS;
+  for (let isLogged = false; discovery.kind === 'read' && !signal.aborted; isLogged = true) {
+    const transientError = findTransientError(discovery.cache, workload, request);
+    const now = clock.now();
+    if (transientError === null || now >= deadline) return discovery;
+    const text = `${transientError.message.replace(/\.$/, '')}. Waiting up to ${MAX_TRANSIENT_WAIT_MS / 1000}s`;
+    if (!isLogged) log({ at: now, group: 'Prepare', level: 'info', text });
+    await clock.sleepUntil(now + DISCOVERY_POLL_MS, signal).catch(() => undefined);
+    discovery = await readNamespace();
+  }
+  return discovery;
+};

@@ -1,0 +1,116 @@
+// Gathers the cluster state and metrics that the rollout plan is built from.
+
+import { createFinding, type Finding } from '../findings/finding.ts';
+import { createFencingGuard } from '../kube/objects/fencing-tokens.ts';
+import { getCachedObject, isListRef, type ObjectCache, type ObjectRef, toCacheKey } from '../kube/objects/objects.ts';
+import { getSelfHealWaitMs, listRouteOwners } from '../kube/objects/owner.ts';
+import type { Plan, RunInfo, Target } from '../model/plan.ts';
+import type { Spec } from '../model/spec.ts';
+import type { TrafficRouter } from '../ports/traffic-router.ts';
+import type { Workload } from '../ports/workload.ts';
+import { buildRolloutPlan } from '../rollout/machine/make-plan.ts';
+import { listPollRefs } from '../rollout/reconciler/observe.ts';
+import { isRouteInChart } from './chart.ts';
+import type { PreflightContext } from './context.ts';
+import { DRY_RUN_TOKEN, withSamplePod } from './dry-run.ts';
+import { planLoadTest } from './load.ts';
+import { planSmokeTests } from './smoke.ts';
+import { type MetricsCheckResult, validateMetrics } from './validate-metrics.ts';
+import { resolveWeightGranularity } from './weight-granularity.ts';
+
+interface RolloutPlanning {
+  /** The rollout's plan, or null if none could be made. `findings` then explains why. */
+  readonly plan: Plan | null;
+  readonly findings: readonly Finding[];
+  /** The result of testing the metrics against stable, which has findings of its own. */
+  readonly metrics: MetricsCheckResult;
+  /** The cached objects, and the sample canary pod if the API server admitted it in a dry run. */
+  readonly cacheWithSamplePod: ObjectCache;
+}
+
+/** Tests the metrics, determines the router's finest weight and dry-runs a canary pod, then makes the plan. */
+export const planRollout = async (
+  input: PreflightContext,
+  router: TrafficRouter,
+  target: Target,
+  cache: ObjectCache,
+): Promise<RolloutPlanning> => {
+  const [metrics, granularity, cacheWithSamplePod] = await Promise.all([
+    validateMetrics(input, target, cache),
+    resolveWeightGranularity(input, router, target, cache),
+    withSamplePod(input, target, cache),
+  ]);
+  const routerWithGranularity = { ...router, abilities: granularity.abilities };
+  const { plan, findings } = buildPlanFromCache(input, target, routerWithGranularity, cache, metrics);
+  return { plan, findings: [...granularity.findings, ...findings], metrics, cacheWithSamplePod };
+};
+
+/**
+ * Builds the rollout plan from the discovered objects. If no plan can be made, `plan` is null and the findings explain
+ * why.
+ */
+const buildPlanFromCache = (
+  { spec, run, workload }: { readonly spec: Spec; readonly run: RunInfo; readonly workload: Workload },
+  target: Target,
+  router: TrafficRouter,
+  cache: ObjectCache,
+  { metrics, calibrations, scrapeIntervalMs, counterIntervalMs, paceMs, ahead }: MetricsCheckResult,
+): { readonly plan: Plan | null; readonly findings: readonly Finding[] } => {
+  const { stable } = workload.observe(cache, target);
+  if (stable === null)
+    return {
+      plan: null,
+      findings: [
+        createFinding('stable-deleted', target.deployment, 'The Deployment was deleted during the pre-flight checks.'),
+      ],
+    };
+  const lightReads = listPollRefs(
+    { router, workload, guard: createFencingGuard(target.namespace, target.deployment, DRY_RUN_TOKEN, '') },
+    { target },
+    'light',
+  );
+  const planResult = buildRolloutPlan(spec, {
+    target,
+    run,
+    abilities: router.narrowAbilities?.(router.abilities, cache, target) ?? router.abilities,
+    yieldsToHelm: isRouteInChart({ spec, target, fields: router.fields(cache, target) }),
+    settleMs: router.settleMs?.(cache, target) ?? router.abilities.settleMs,
+    revertMs: getSelfHealWaitMs(
+      listRouteOwners(cache, target.routes, router.fields(cache, target)).map(({ owner }) => owner),
+    ),
+    // The count is capped at the pinned `minReplicas`, because the autoscaler may remove pods that were added after
+    // that value was read.
+    stableReplicas: Math.min(
+      Math.max(stable.replicas, stable.ready),
+      getPinnedMinReplicas(target) ?? Number.POSITIVE_INFINITY,
+    ),
+    stableTemplate: stable.version ?? stable.template,
+    fromImages: stable.images.filter(({ container }) => target.images.some((image) => image.container === container)),
+    uids: collectObjectUids(cache, [...target.routes, ...workload.marked(target)]),
+    original: router.original(cache, target),
+    scrapeIntervalMs,
+    counterIntervalMs,
+    paceMs,
+    ahead,
+    metrics,
+    calibrations,
+    readsPerPoll: lightReads.length,
+    smoke: planSmokeTests(spec, target, cache),
+    load: planLoadTest(spec, target, cache),
+  });
+  return planResult.ok ? planResult.value : { plan: null, findings: [planResult.problem] };
+};
+
+const getPinnedMinReplicas = ({ autoscaler }: Target): number | null => {
+  const pinnedValue = autoscaler?.fields.find(({ path }) => path === '/spec/minReplicas')?.held;
+  return typeof pinnedValue === 'number' ? pinnedValue : null;
+};
+
+const collectObjectUids = (cache: ObjectCache, refs: readonly ObjectRef[]): Readonly<Record<string, string>> => {
+  const uids: Record<string, string> = {};
+  for (const ref of refs) {
+    const uid = isListRef(ref) ? undefined : getCachedObject(cache, ref)?.metadata.uid;
+    if (uid !== undefined) uids[toCacheKey(ref)] = uid;
+  }
+  return uids;
+};

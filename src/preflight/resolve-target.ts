@@ -1,0 +1,136 @@
+// Resolves the rollout's target: the workload, its Service, the route, and the objects that the canary gets copies of.
+
+import { downgradeAllowedErrors } from '../findings/allow.ts';
+import { type Finding, hasErrors } from '../findings/finding.ts';
+import { formatObjectRef, type ObjectCache, type ObjectRef, type Permission } from '../kube/objects/objects.ts';
+import type { Target } from '../model/plan.ts';
+import type { Spec } from '../model/spec.ts';
+import type { Workload, WorkloadRequest } from '../ports/workload.ts';
+import { mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
+import { ok, problem, type Result } from '../util/units.ts';
+import { chooseRouteForWorkload, withRoutes } from './choose-route.ts';
+import type { PreflightContext, PreflightInput } from './context.ts';
+import type { RouteSelection } from './find-route.ts';
+import {
+  checkRouteToConflictingService,
+  explainRouteFailure,
+  findRouteIndependentErrors,
+} from './follow-up-findings.ts';
+import { withPreviewAndMirror } from './preview.ts';
+import { checkTargetRbac } from './rbac.ts';
+import { withScrapeTargetCopies } from './scraped-copies.ts';
+import { fallBackToSelectorSwitch } from './selector.ts';
+
+type WorkloadResolution = ReturnType<Workload['resolve']>;
+
+/**
+ * Resolves the workload. If the Deployment does not exist, also reads other workload kinds that may have the same name.
+ */
+export const resolveWorkload = async (
+  { cluster, workload, signal }: PreflightInput,
+  request: WorkloadRequest,
+  cache: ObjectCache,
+): Promise<WorkloadResolution> => {
+  const resolution = workload.resolve(cache, request);
+  if (!resolution.findings.some(({ code }) => code === 'deployment-not-found')) return resolution;
+  const readResults = await Promise.all(
+    workload.sameNameWorkloads(request).map((ref) => readObjectsIntoCache(cluster, [ref], signal)),
+  );
+  let mergedCache = cache;
+  for (const readResult of readResults) {
+    if (readResult.kind === 'read') mergedCache = mergeCaches(mergedCache, readResult.cache);
+  }
+  return workload.resolve(mergedCache, request);
+};
+
+/**
+ * Reports a workload of another kind that has the name of a first release's Deployment. Findings about the missing
+ * Deployment itself are dropped, because a first release creates it.
+ */
+export const checkWorkloadNameIsFree = async (
+  input: PreflightInput,
+  request: WorkloadRequest,
+  cache: ObjectCache,
+  deploymentRef: ObjectRef,
+): Promise<readonly Finding[]> => {
+  const { findings } = await resolveWorkload(input, request, cache);
+  return findings.filter(({ where }) => where !== formatObjectRef(deploymentRef));
+};
+
+/** True if the Service that the `service` input names is missing, or, without that input, if no target was resolved. */
+export const isWorkloadMissing = ({ service }: Spec, { target, findings }: WorkloadResolution): boolean =>
+  service === null ? target === null : findings.some(({ code }) => code === 'service-not-found');
+
+interface WorkloadDiscovery {
+  readonly request: WorkloadRequest;
+  readonly cache: ObjectCache;
+  /** The workload as resolved before the router was known. */
+  readonly resolution: WorkloadResolution;
+  readonly manifestFindings: readonly Finding[];
+}
+
+interface RoutedTarget {
+  /** The release's spec, which has `route: selector` if a blue-green release found no route. */
+  readonly spec: Spec;
+  readonly target: Target;
+  readonly selection: RouteSelection;
+  /** The findings so far, including those about the manifest. Only errors about the image can be among them. */
+  readonly findings: readonly Finding[];
+  /** The declared RBAC permissions, and those that the route and the target add. */
+  readonly permissions: readonly Permission[];
+}
+
+/**
+ * Chooses the route and completes the target with it. A rejection also lists the errors of the cluster checks that need
+ * no route, so that the user can fix them all at once.
+ */
+export const resolveRoutedTarget = async (
+  initialInput: PreflightContext,
+  { request, cache, resolution: initialResolution, manifestFindings }: WorkloadDiscovery,
+  declaredPermissions: readonly Permission[],
+): Promise<Result<RoutedTarget, readonly Finding[]>> => {
+  const serviceName = initialResolution.target?.service ?? initialInput.spec.service;
+  const findings = [...manifestFindings];
+  let input = initialInput;
+  let route = await chooseRouteForWorkload(input, serviceName, request, cache);
+  const fallback = route.ok ? null : fallBackToSelectorSwitch(input.spec, route.problem);
+  if (fallback !== null) {
+    findings.push(fallback.note);
+    input = { ...input, spec: fallback.spec };
+    route = await chooseRouteForWorkload(input, serviceName, request, cache);
+  }
+  const { spec } = input;
+  const { allow } = spec.surroundings;
+
+  const bySubsets = route.ok && route.value.router.bySubsets === true;
+  const resolution = bySubsets ? await resolveWorkload(input, { ...request, bySubsets }, cache) : initialResolution;
+  findings.push(...resolution.findings);
+  const reject = async (reasons: readonly Finding[]) =>
+    problem([...reasons, ...(await findRouteIndependentErrors(input, resolution.target, cache))]);
+  if (!route.ok) {
+    findings.push(...explainRouteFailure(route.problem, input, serviceName, resolution.findings, cache));
+    return reject(downgradeAllowedErrors(findings, allow));
+  }
+  const selection = route.value;
+  findings.push(...selection.findings);
+  if (resolution.target === null) return reject(downgradeAllowedErrors(findings, allow));
+
+  const preview = withPreviewAndMirror(resolution.target, spec, selection.router, input.routers);
+  const targetFindings = downgradeAllowedErrors([...findings, ...preview.findings], allow);
+  // Image errors do not affect the other checks, so those still run.
+  if (hasErrors(targetFindings.filter(({ where }) => where !== 'image'))) {
+    const conflictFindings = await checkRouteToConflictingService(input, preview.target, selection, cache);
+    return reject([...conflictFindings, ...targetFindings]);
+  }
+
+  const copies = await withScrapeTargetCopies(input, request, cache, withRoutes(preview.target, selection));
+  const rbac = await checkTargetRbac(input, copies.target, declaredPermissions, selection);
+  if (rbac.findings.length > 0) return reject([...targetFindings, ...rbac.findings]);
+  return ok({
+    spec,
+    target: copies.target,
+    selection,
+    findings: [...targetFindings, ...copies.findings],
+    permissions: rbac.needed,
+  });
+};

@@ -1,0 +1,53 @@
+// Reads the chosen routes, and checks that the router can split their traffic.
+
+import type { Finding } from '../findings/finding.ts';
+import { getCachedObject, type ObjectCache, type ObjectRef } from '../kube/objects/objects.ts';
+import type { Target } from '../model/plan.ts';
+import type { Spec } from '../model/spec.ts';
+import type { TrafficRouter } from '../ports/traffic-router.ts';
+import { mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
+import { checkRouterObjectNamesFree, listRouterCreatedRefs } from '../rollout/reconciler/router-objects.ts';
+import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
+import { ok, problem, type Result } from '../util/units.ts';
+import { checkMissingRoutes } from './choose-route.ts';
+import type { PreflightContext } from './context.ts';
+import type { RouteSelection } from './find-route.ts';
+import { withPreviewAddress } from './preview.ts';
+import { checkSelectorSwitchInputs, withServiceSelectors } from './selector.ts';
+
+/**
+ * Reads the routes and the workload's objects, and completes the target with its preview address and Service selectors.
+ * Fails if a read fails or a route does not exist.
+ */
+export const readRoutesAndWorkload = async (
+  { cluster, workload, refused, signal }: PreflightContext,
+  routedTarget: Target,
+  { router, routes }: RouteSelection,
+  discoveryCache: ObjectCache,
+): Promise<Result<{ readonly target: Target; readonly cache: ObjectCache }, readonly Finding[]>> => {
+  const refs = [
+    ...router.reads(routedTarget),
+    ...listRouterCreatedRefs(routedTarget),
+    ...workload.reads(routedTarget, true),
+  ];
+  const readResult = await readObjectsIntoCache(cluster, refs, signal);
+  if (readResult.kind === 'failed')
+    return problem([toApiErrorFinding(readResult.problem, readResult.what, cluster.server)]);
+  const cache = mergeCaches(discoveryCache, readResult.cache);
+  const target = withServiceSelectors(withPreviewAddress(routedTarget, router, cache), cache);
+  const routeExists = (ref: ObjectRef): boolean => getCachedObject(cache, ref) !== null;
+  const missingRouteFindings = await checkMissingRoutes(cluster, routes, routeExists, signal, router.kinds, refused);
+  return missingRouteFindings.length > 0 ? problem(missingRouteFindings) : ok({ target, cache });
+};
+
+/** Checks the routes themselves, the names of the objects that the router creates, and the inputs that it affects. */
+export const checkRoutesCanBeSplit = (
+  spec: Spec,
+  router: TrafficRouter,
+  target: Target,
+  cache: ObjectCache,
+): readonly Finding[] => [
+  ...checkRouterObjectNamesFree(cache, target),
+  ...router.check(cache, target),
+  ...checkSelectorSwitchInputs(spec, target),
+];

@@ -1,0 +1,73 @@
+// Determines the finest weight that the route's controller supports, and reports weights that must be rounded.
+
+import { isListedInAllowInput } from '../findings/allow.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
+import { type KubeObject, type ObjectCache, type ObjectRef, toCacheKey } from '../kube/objects/objects.ts';
+import type { Target } from '../model/plan.ts';
+import type { Spec } from '../model/spec.ts';
+import type { RouterCapabilities } from '../model/traffic.ts';
+import type { Cluster } from '../ports/cluster.ts';
+import type { GranularityLimit, TrafficRouter } from '../ports/traffic-router.ts';
+import { roundToRouterWeight } from '../rollout/machine/make-plan.ts';
+import { mergeCaches } from '../rollout/reconciler/observe.ts';
+import { formatWeight } from '../util/format.ts';
+import type { BasisPoints } from '../util/units.ts';
+
+/**
+ * Reads the objects that reveal which weights the router's controller supports. Unreadable objects are omitted, because
+ * most credentials lack access to them.
+ */
+const readRouterHintObjects = async (
+  cluster: Cluster,
+  refs: readonly ObjectRef[],
+  signal: AbortSignal,
+): Promise<ObjectCache> => {
+  const responses = await Promise.all(refs.map(async (ref) => ({ ref, response: await cluster.read(ref, signal) })));
+  const objects = new Map<string, KubeObject>();
+  for (const { ref, response } of responses) {
+    if (response.kind === 'ok') objects.set(toCacheKey(ref), response.value);
+  }
+  return { objects, lists: new Map() };
+};
+
+const buildWeightGranularityFinding = (
+  fineWeights: readonly BasisPoints[],
+  { granularity, why, advice, allow }: GranularityLimit,
+  isFineWeightAllowed: boolean,
+): Finding => {
+  const reason = why.replace(/\.$/, '');
+  if (isFineWeightAllowed) {
+    const message = `Keeping ${fineWeights.map(formatWeight).join(', ')}: ${reason}.`;
+    return createFinding('weight-granularity', 'weights', message, null, { allow, severity: 'error' });
+  }
+  const changes = fineWeights.map(
+    (weight) => `${formatWeight(weight)} is rounded to ${formatWeight(roundToRouterWeight(weight, granularity))}`,
+  );
+  return createFinding('weight-granularity', 'weights', `Weight ${changes.join(', ')}: ${reason}.`, advice, { allow });
+};
+
+/**
+ * Returns the router's capabilities for these routes. Unless their controller is known to support the finest weights,
+ * the plan uses coarser ones, with a warning if that changes a weight.
+ */
+export const resolveWeightGranularity = async (
+  { cluster, spec, signal }: { readonly cluster: Cluster; readonly spec: Spec; readonly signal: AbortSignal },
+  router: TrafficRouter,
+  target: Target,
+  cache: ObjectCache,
+): Promise<{ readonly abilities: RouterCapabilities; readonly findings: readonly Finding[] }> => {
+  const listTooFineWeights = ({ granularity }: GranularityLimit): readonly BasisPoints[] =>
+    spec.steps.map(({ weight }) => weight).filter((weight) => weight % granularity !== 0);
+  const initialLimit = router.findGranularityLimit?.(cache, target) ?? null;
+  if (initialLimit === null) return { abilities: router.abilities, findings: [] };
+  const coarseCapabilities = { ...router.abilities, granularity: initialLimit.granularity };
+  if (listTooFineWeights(initialLimit).length === 0) return { abilities: coarseCapabilities, findings: [] };
+  const hints = await readRouterHintObjects(cluster, router.granularityReads?.(cache, target) ?? [], signal);
+  const confirmedLimit = router.findGranularityLimit?.(mergeCaches(cache, hints), target) ?? null;
+  if (confirmedLimit === null) return { abilities: router.abilities, findings: [] };
+  const isFineWeightAllowed = isListedInAllowInput(confirmedLimit.allow, spec.surroundings.allow);
+  return {
+    abilities: isFineWeightAllowed ? router.abilities : coarseCapabilities,
+    findings: [buildWeightGranularityFinding(listTooFineWeights(confirmedLimit), confirmedLimit, isFineWeightAllowed)],
+  };
+};
