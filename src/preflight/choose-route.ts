@@ -24,14 +24,9 @@ import type { RouteSupport } from '../rollout/reconciler/context.ts';
 import { EMPTY_CACHE, mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
 import { findClosestName, formatNameList } from '../util/name-suggestions.ts';
 import { ok, problem, type Result } from '../util/units.ts';
-import {
-  checkRouteInUnsupportedGroup,
-  checkUnsupportedMesh,
-  discoverRoute,
-  discoverServedKinds,
-  type RequestedRoutes,
-  type RouteSelection,
-} from './find-route.ts';
+import { discoverRoute, type RequestedRoutes, type RouteSelection } from './find-route.ts';
+import { discoverServedKinds } from './route-candidates.ts';
+import { checkRouteInUnsupportedGroup, checkUnsupportedMesh } from './unsupported-routes.ts';
 
 // Resolves the input `route` to a router and its objects.
 

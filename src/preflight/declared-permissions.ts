@@ -7,9 +7,9 @@ import { findRouterForChoice } from './choose-route.ts';
 import type { PreflightContext } from './context.ts';
 import { listLoadTestPermissions } from './load.ts';
 import { listBypassCheckPermissions } from './path-kinds.ts';
-import { listNamedRoutePermissions } from './rbac.ts';
 import { listClusterCheckPermissions } from './run-rules.ts';
 import { listSmokeTestPermissions } from './smoke.ts';
+import { listNamedRoutePermissions } from './target-permissions.ts';
 import { REFERENCE_PERMISSIONS } from './validate-references.ts';
 
 export const listDeclaredPermissions = (input: PreflightContext): readonly Permission[] => {

@@ -11,7 +11,7 @@ import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import { type Ms, ok, problem, type Result } from '../util/units.ts';
 import { withInferredService } from './choose-route.ts';
 import type { PreflightContext } from './context.ts';
-import { withDefaultPolicyCopies } from './scraped-copies.ts';
+import { withDefaultPolicyCopies } from './default-copies.ts';
 import { checkEmptyNamespaceExists } from './validate-namespace.ts';
 import { buildWorkloadRequest } from './workload-request.ts';
 

@@ -26,15 +26,16 @@ import type { Watchdog } from '../ports/watchdog.ts';
 import type { WorkloadRequest } from '../ports/workload.ts';
 import { EMPTY_CACHE, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
 import { chooseRouteForWorkload, findRouterForChoice, withInferredService, withRoutes } from './choose-route.ts';
+import { listKindsCopiedByDefault, withCopiedKinds } from './default-copies.ts';
 import type { RouteSelection } from './find-route.ts';
+import { formatGroupResource } from './path-kinds.ts';
 import { withPreviewAndMirror } from './preview.ts';
 import {
   listNamedRoutePermissions,
   listPreviewPermissions,
   listRoutePermissions,
   listTargetPermissions,
-} from './rbac.ts';
-import { listKindsCopiedByDefault, withCopiedKinds } from './scraped-copies.ts';
+} from './target-permissions.ts';
 import { buildWorkloadRequest } from './workload-request.ts';
 
 export type PermissionDiscoveryInput = Parameters<typeof buildWorkloadRequest>[0] &
@@ -56,9 +57,6 @@ export interface NeededPermissions {
 type Presence = 'none' | 'some' | 'unknown';
 
 type PresenceLookup = (type: Pick<ResourceKind, 'apiVersion' | 'plural'>) => Presence;
-
-const formatGroupResource = (type: Pick<ResourceKind, 'apiVersion' | 'plural'>): string =>
-  `${type.plural}.${getApiGroup(type)}`;
 
 const discoverKindPresence = async (
   { cluster, namespace, signal }: PermissionDiscoveryInput,
@@ -164,7 +162,7 @@ const AUTOSCALERS = [
   { type: SCALED_OBJECT, verbs: ['get', 'patch'] },
 ] as const;
 
-const listAutoscalerPermissions = (
+const listPossibleAutoscalerPermissions = (
   { spec }: PermissionDiscoveryInput,
   { target }: DiscoveredTarget,
   getPresence: PresenceLookup,
@@ -308,7 +306,7 @@ export const discoverNeededPermissions = async (
     ...declaredPermissions,
     ...routeRbac,
     ...(discovered.target === null ? [] : listTargetPermissions(discovered.target)),
-    ...listAutoscalerPermissions(input, discovered, getPresence),
+    ...listPossibleAutoscalerPermissions(input, discovered, getPresence),
     ...listPolicyCopyPermissions(kinds, discovered, getPresence),
     ...listExternalControllerPermissions(input, getPresence),
     ...listMetricsProviderPermissions(input),

@@ -1,4 +1,5 @@
 // Discovers which route kinds the cluster serves.
+
 import { getApiGroup, type Permission, type ResourceKind } from '../kube/objects/objects.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { TrafficPathKind } from '../ports/rule.ts';
@@ -63,7 +64,8 @@ export const listBypassCheckPermissions = (paths: readonly TrafficPathKind[]): r
     why: 'detect routes that bypass the traffic split',
   }));
 
-const formatGroupResource = (type: Pick<ResourceKind, 'apiVersion' | 'plural'>): string =>
+/** Formats a kind as kubectl names it, such as `httproutes.gateway.networking.k8s.io`. */
+export const formatGroupResource = (type: Pick<ResourceKind, 'apiVersion' | 'plural'>): string =>
   `${type.plural}.${getApiGroup(type)}`;
 
 /**

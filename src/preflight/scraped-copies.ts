@@ -1,6 +1,8 @@
+// Copies stable's metrics Services and monitors for the canary, if the cluster accepts the copies.
+
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { asBuiltInKind } from '../kube/objects/built-in.ts';
-import { COPIED_RESOURCE_KINDS, listCopyPermissions, MONITOR_KINDS } from '../kube/objects/copied-kinds.ts';
+import { COPIED_RESOURCE_KINDS, MONITOR_KINDS } from '../kube/objects/copied-kinds.ts';
 import { createFencingGuard } from '../kube/objects/fencing-tokens.ts';
 import {
   createListRef,
@@ -13,13 +15,12 @@ import {
 } from '../kube/objects/objects.ts';
 import { parseResourceQuantity } from '../kube/objects/quantity.ts';
 import type { CopiedResource, Target } from '../model/plan.ts';
-import { COPIED_KINDS, type CopiedKind, type Spec } from '../model/spec.ts';
+import type { Spec } from '../model/spec.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
 import { mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import { DRY_RUN_TOKEN } from './dry-run.ts';
-import { findDeniedPermissions } from './rbac.ts';
 
 interface CopiesInput {
   readonly spec: Pick<Spec, 'metrics'>;
@@ -118,58 +119,4 @@ export const withScrapeTargetCopies = async (
   const where = copies.map(({ ref }) => formatObjectRef(ref)).join(', ');
   const message = `Cannot create ${where}, which is needed to scrape the canary: ${reason}`;
   return { target, findings: [createFinding('scrape-copy-refused', where, message)] };
-};
-
-// The functions below choose the policies to copy for the canary when `copy` does not list them.
-
-/**
- * These kinds are copied only if `copy` lists them. Only one router reads them, so other users should not need the
- * permission to list them.
- */
-const OPT_IN_COPY_KINDS: readonly CopiedKind[] = ['ApisixUpstream'];
-
-/** True if the namespace has objects of this kind, and RBAC allows creating and deleting copies. */
-const canCopyKind = async (
-  cluster: Cluster,
-  kind: CopiedKind,
-  namespace: string,
-  signal: AbortSignal,
-): Promise<boolean> => {
-  const response = await cluster.list(createListRef(COPIED_RESOURCE_KINDS[kind], namespace), signal);
-  if (response.kind !== 'ok' || response.value.length === 0) return false;
-  const rbacResult = await findDeniedPermissions(cluster, listCopyPermissions([kind]), namespace, signal);
-  return 'denied' in rbacResult && rbacResult.denied.length === 0;
-};
-
-/**
- * Adds the policy kinds that are copied by default, because a policy that covers only stable would otherwise reject the
- * release. Objects in `allow` are not copied. Kinds without RBAC permissions are left to the cluster checks.
- */
-export const withDefaultPolicyCopies = async (
-  cluster: Cluster,
-  request: WorkloadRequest,
-  allow: readonly string[],
-  signal: AbortSignal,
-): Promise<WorkloadRequest> => {
-  const kinds = listKindsCopiedByDefault(request);
-  const copyableFlags = await Promise.all(kinds.map((kind) => canCopyKind(cluster, kind, request.namespace, signal)));
-  return withCopiedKinds(
-    request,
-    kinds.filter((_, index) => copyableFlags[index]),
-    allow,
-  );
-};
-
-export const listKindsCopiedByDefault = ({ copy }: WorkloadRequest): readonly CopiedKind[] =>
-  COPIED_KINDS.filter((kind) => !copy.includes(kind) && !OPT_IN_COPY_KINDS.includes(kind));
-
-export const withCopiedKinds = (
-  request: WorkloadRequest,
-  kinds: readonly CopiedKind[],
-  allow: readonly string[],
-): WorkloadRequest => {
-  const excludedObjects = allow.filter((entry) =>
-    kinds.some((kind) => entry.startsWith(`${COPIED_RESOURCE_KINDS[kind].kind}/`)),
-  );
-  return { ...request, copy: [...request.copy, ...kinds], left: excludedObjects };
 };

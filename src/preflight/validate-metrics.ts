@@ -9,8 +9,8 @@ import { getCachedObject, type ObjectCache } from '../kube/objects/objects.ts';
 import { listPodProbes, type PodProbe } from '../kube/objects/pod-probes.ts';
 import type { JournalEntry } from '../model/journal.ts';
 import type { Target } from '../model/plan.ts';
-import type { BoundQuery, Sample } from '../model/sample.ts';
-import type { MeasuredSpec, MetricSpec, Spec, StableCheck } from '../model/spec.ts';
+import type { BoundQuery } from '../model/sample.ts';
+import type { MetricSpec, Spec } from '../model/spec.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { MetricsProvider, ProviderCheckResult } from '../ports/metrics-provider.ts';
 import type { Preset } from '../ports/preset.ts';
@@ -18,6 +18,8 @@ import type { Workload } from '../ports/workload.ts';
 import type { PlanInputs } from '../rollout/machine/make-plan.ts';
 import { bindMetricQueries } from '../rollout/reconciler/sampling.ts';
 import type { Ms } from '../util/units.ts';
+import { createSeriesBrowser } from './app-counters.ts';
+import { findOldestStablePodTime, retryUntilScraped } from './await-scrapes.ts';
 import {
   calibrateMetrics,
   findMetricSample,
@@ -25,10 +27,11 @@ import {
   readStableSamples,
   type StableSamples,
   withoutProbeTraffic,
-} from './history.ts';
+} from './calibrate-metrics.ts';
 import { formatMetricLocation } from './preset-findings.ts';
 import { withDetectedSignals } from './preset-signals.ts';
-import { createSeriesBrowser, resolvePresets } from './presets.ts';
+import { resolvePresets } from './presets.ts';
+import { confirmSuspectQueries } from './suspect-queries.ts';
 
 export interface MetricsCheckInput {
   readonly spec: Spec;
@@ -289,110 +292,6 @@ const buildCounterIsGaugeFinding = (metric: EvidenceSpec, key: string): Finding 
     'Select the raw counters, or use `query` for this value. If a pod runs several worker processes with separate counters, expose their sum (multiprocess mode).',
     { allow: METRIC_ALLOWANCES.gauge },
   );
-
-interface WaitContext {
-  readonly clock: Clock;
-  readonly log: (entry: JournalEntry) => void;
-  readonly signal: AbortSignal;
-}
-
-/** Providers scrape every 15 to 60s, and a rate needs two scrapes. */
-const NEW_POD_SCRAPE_WAIT_MS: Ms = 90_000;
-const SECOND_SCRAPE_WAIT_MS: Ms = 150_000;
-const SCRAPE_POLL_MS: Ms = 5_000;
-
-/**
- * Retries while stable's pods are too new to have been scraped, so that back-to-back releases do not need a manual
- * re-run.
- */
-export const retryUntilScraped = async <CheckResult extends { readonly findings: readonly Finding[] }>(
-  validate: (now: Ms) => Promise<CheckResult>,
-  { clock, log, signal }: WaitContext,
-  oldestPodCreatedAt: Ms | null,
-): Promise<CheckResult> => {
-  const start = clock.now();
-  let result = await validate(start);
-  for (let isLogged = false; !signal.aborted; isLogged = true) {
-    const now = clock.now();
-    const deadline = needsSecondScrape(result.findings)
-      ? start + SECOND_SCRAPE_WAIT_MS
-      : (oldestPodCreatedAt ?? 0) + NEW_POD_SCRAPE_WAIT_MS;
-    if (now >= deadline || !hasOnlyTransientErrors(result.findings)) return result;
-    const text = `Waiting up to ${Math.ceil((deadline - now) / 1000)}s for the metrics provider to scrape stable's new pods`;
-    if (!isLogged) log({ at: now, group: 'Prepare', level: 'info', text });
-    await clock.sleepUntil(now + SCRAPE_POLL_MS, signal).catch(() => undefined);
-    result = await validate(clock.now());
-  }
-  return result;
-};
-
-const selectErrors = (findings: readonly Finding[]): readonly Finding[] =>
-  findings.filter(({ severity }) => severity === 'error');
-
-/** True if there are errors, and all of them may clear after further scrapes. */
-const hasOnlyTransientErrors = (findings: readonly Finding[]): boolean => {
-  const errors = selectErrors(findings);
-  return errors.length > 0 && errors.every(({ passes }) => passes !== undefined);
-};
-
-const needsSecondScrape = (findings: readonly Finding[]): boolean =>
-  selectErrors(findings).some(({ passes }) => passes === 'soon');
-
-/** Returns the creation time of stable's oldest pod, or null if no pod was read. */
-const findOldestStablePodTime = (workload: Workload, cache: ObjectCache, target: Target): Ms | null => {
-  const names = new Set(Object.keys(workload.observe(cache, target).stable?.lives ?? {}));
-  const creationTimes = [...cache.lists.values()].flat().flatMap(({ metadata }) => {
-    const createdAt = names.has(metadata.name) ? Date.parse(metadata.creationTimestamp ?? '') : Number.NaN;
-    return Number.isNaN(createdAt) ? [] : [createdAt];
-  });
-  return creationTimes.length === 0 ? null : Math.min(...creationTimes);
-};
-
-/** Returns the current result of a metric's query for stable. */
-type StableSampler = (metric: MeasuredSpec) => Promise<Sample | undefined>;
-
-/**
- * Reports the suspicious queries and thresholds that stable's data confirms. Nothing is reported if the provider does
- * not respond.
- */
-const confirmSuspectQueries = async (
-  metrics: readonly MetricSpec[],
-  sampleStable: StableSampler,
-): Promise<readonly Finding[]> => {
-  const pendingFindings = metrics.map((metric) =>
-    metric.kind === 'measured' ? confirmSuspectQuery(metric, sampleStable) : [],
-  );
-  return (await Promise.all(pendingFindings)).flat();
-};
-
-const confirmSuspectQuery = async (metric: MeasuredSpec, sampleStable: StableSampler): Promise<readonly Finding[]> => {
-  const { stableChecks = [] } = metric;
-  const sample = stableChecks.some(({ when }) => 'above' in when) ? await sampleStable(metric) : undefined;
-  const findings = stableChecks.map(async (check): Promise<readonly Finding[]> => {
-    const { when } = check;
-    if ('isEmpty' in when) {
-      const probe = await sampleStable({ ...metric, query: when.isEmpty });
-      const isEmpty = probe?.kind === 'no-data' && probe.why === 'empty';
-      return isEmpty
-        ? [buildSuspectQueryFinding(metric, check, METRIC_ALLOWANCES.unseen, 'No series has this label value.')]
-        : [];
-    }
-    if (sample?.kind !== 'value' || sample.value <= when.above || sample.value > (when.upTo ?? sample.value)) return [];
-    const state = `The query returns ${Number(sample.value.toPrecision(4))} for stable.`;
-    return [buildSuspectQueryFinding(metric, check, METRIC_ALLOWANCES.gate, state)];
-  });
-  return (await Promise.all(findings)).flat();
-};
-
-const buildSuspectQueryFinding = (metric: MeasuredSpec, check: StableCheck, allow: string, state: string): Finding => {
-  const { severity, message, advice, when } = check;
-  const rule = 'isEmpty' in when ? 'selector-unknown-value' : 'query-unusual-gate';
-  return createFinding(rule, formatMetricLocation(metric), `${state} ${message}`, advice, {
-    severity,
-    code: 'invalid-config',
-    allow,
-  });
-};
 
 /** Removes a metric's `stableChecks`, which only pre-flight needs and which are not saved in the plan. */
 const withoutStableChecks = (metric: MetricSpec): MetricSpec => {

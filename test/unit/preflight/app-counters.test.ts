@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { discoverAppCounters } from '../../../src/preflight/presets.ts';
+import { discoverAppCounters } from '../../../src/preflight/app-counters.ts';
 
 const discoverFromSeries = (...series: readonly (readonly [name: string, labels: Record<string, string>])[]) =>
   discoverAppCounters(

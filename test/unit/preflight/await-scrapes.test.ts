@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { createFinding, type Finding } from '../../../src/findings/finding.ts';
-import { retryUntilScraped } from '../../../src/preflight/validate-metrics.ts';
+import { retryUntilScraped } from '../../../src/preflight/await-scrapes.ts';
 
 const buildNoDataFinding = (passes?: 'soon' | 'perhaps'): Finding => ({
   ...createFinding('query-no-data', 'metric "x"', 'no data'),

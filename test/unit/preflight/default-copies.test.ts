@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { COPIED_RESOURCE_KINDS } from '../../../src/kube/objects/copied-kinds.ts';
-import { withDefaultPolicyCopies } from '../../../src/preflight/scraped-copies.ts';
+import { withDefaultPolicyCopies } from '../../../src/preflight/default-copies.ts';
 import type { FakeClusterOptions } from '../../fakes/cluster.ts';
 import { createFakeCluster } from '../../fakes/cluster.ts';
 import { createUnabortedSignal } from '../rollout/reconciler/adapters.ts';

@@ -4,7 +4,7 @@ import { createObjectRef, getApiGroup, type KubeObject, type Permission } from '
 import type { SupportedRouteKind, TrafficRouter } from '../../../src/ports/traffic-router.ts';
 import type { UnsupportedRouter } from '../../../src/ports/unsupported-router.ts';
 import { chooseRoute } from '../../../src/preflight/choose-route.ts';
-import { listRoutePermissions } from '../../../src/preflight/rbac.ts';
+import { listRoutePermissions } from '../../../src/preflight/target-permissions.ts';
 import { splitAdvice } from '../../../src/util/advice.ts';
 import { asRecord } from '../../../src/util/shape.ts';
 import { createFakeCluster, type FakeCluster, type FakeClusterOptions } from '../../fakes/cluster.ts';

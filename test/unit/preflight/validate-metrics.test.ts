@@ -3,7 +3,7 @@ import { createFinding, type Finding } from '../../../src/findings/finding.ts';
 import type { BoundQuery, BucketSeries, Sample } from '../../../src/model/sample.ts';
 import type { MetricSpec, Spec } from '../../../src/model/spec.ts';
 import type { MetricsProvider } from '../../../src/ports/metrics-provider.ts';
-import { CALIBRATION_HISTORY_MS } from '../../../src/preflight/history.ts';
+import { CALIBRATION_HISTORY_MS } from '../../../src/preflight/calibrate-metrics.ts';
 import { validateMetrics } from '../../../src/preflight/validate-metrics.ts';
 import { formatCount } from '../../../src/util/format.ts';
 import { buildTestSpec } from '../../fakes/spec.ts';

@@ -1,0 +1,67 @@
+// Waits for the metrics provider to scrape stable's new pods.
+
+import type { Finding } from '../findings/finding.ts';
+import type { ObjectCache } from '../kube/objects/objects.ts';
+import type { JournalEntry } from '../model/journal.ts';
+import type { Target } from '../model/plan.ts';
+import type { Clock } from '../ports/clock.ts';
+import type { Workload } from '../ports/workload.ts';
+import type { Ms } from '../util/units.ts';
+
+interface WaitContext {
+  readonly clock: Clock;
+  readonly log: (entry: JournalEntry) => void;
+  readonly signal: AbortSignal;
+}
+
+/** Providers scrape every 15 to 60s, and a rate needs two scrapes. */
+const NEW_POD_SCRAPE_WAIT_MS: Ms = 90_000;
+const SECOND_SCRAPE_WAIT_MS: Ms = 150_000;
+const SCRAPE_POLL_MS: Ms = 5_000;
+
+/**
+ * Retries while stable's pods are too new to have been scraped, so that back-to-back releases do not need a manual
+ * re-run.
+ */
+export const retryUntilScraped = async <CheckResult extends { readonly findings: readonly Finding[] }>(
+  validate: (now: Ms) => Promise<CheckResult>,
+  { clock, log, signal }: WaitContext,
+  oldestPodCreatedAt: Ms | null,
+): Promise<CheckResult> => {
+  const start = clock.now();
+  let result = await validate(start);
+  for (let isLogged = false; !signal.aborted; isLogged = true) {
+    const now = clock.now();
+    const deadline = needsSecondScrape(result.findings)
+      ? start + SECOND_SCRAPE_WAIT_MS
+      : (oldestPodCreatedAt ?? 0) + NEW_POD_SCRAPE_WAIT_MS;
+    if (now >= deadline || !hasOnlyTransientErrors(result.findings)) return result;
+    const text = `Waiting up to ${Math.ceil((deadline - now) / 1000)}s for the metrics provider to scrape stable's new pods`;
+    if (!isLogged) log({ at: now, group: 'Prepare', level: 'info', text });
+    await clock.sleepUntil(now + SCRAPE_POLL_MS, signal).catch(() => undefined);
+    result = await validate(clock.now());
+  }
+  return result;
+};
+
+const selectErrors = (findings: readonly Finding[]): readonly Finding[] =>
+  findings.filter(({ severity }) => severity === 'error');
+
+/** True if there are errors, and all of them may clear after further scrapes. */
+const hasOnlyTransientErrors = (findings: readonly Finding[]): boolean => {
+  const errors = selectErrors(findings);
+  return errors.length > 0 && errors.every(({ passes }) => passes !== undefined);
+};
+
+const needsSecondScrape = (findings: readonly Finding[]): boolean =>
+  selectErrors(findings).some(({ passes }) => passes === 'soon');
+
+/** Returns the creation time of stable's oldest pod, or null if no pod was read. */
+export const findOldestStablePodTime = (workload: Workload, cache: ObjectCache, target: Target): Ms | null => {
+  const names = new Set(Object.keys(workload.observe(cache, target).stable?.lives ?? {}));
+  const creationTimes = [...cache.lists.values()].flat().flatMap(({ metadata }) => {
+    const createdAt = names.has(metadata.name) ? Date.parse(metadata.creationTimestamp ?? '') : Number.NaN;
+    return Number.isNaN(createdAt) ? [] : [createdAt];
+  });
+  return creationTimes.length === 0 ? null : Math.min(...creationTimes);
+};

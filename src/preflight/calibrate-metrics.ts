@@ -1,0 +1,113 @@
+// Reads stable's metrics from before the rollout, and calibrates the canary analysis with them.
+
+import { calibrateMetric } from '../analysis/calibration.ts';
+import { computeHistoricalRequestRate } from '../analysis/traffic-estimate.ts';
+import { withoutProbesInHistory } from '../analysis/user-history.ts';
+import type { EvidenceSpec } from '../analysis/verdict.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
+import type { BoundQuery, Sample } from '../model/sample.ts';
+import type { MetricsProvider } from '../ports/metrics-provider.ts';
+import type { PlanInputs } from '../rollout/machine/make-plan.ts';
+import type { Ms } from '../util/units.ts';
+import { readMetricHistory } from './history.ts';
+import { formatMetricLocation } from './preset-findings.ts';
+import { withStableBaseline } from './preset-signals.ts';
+
+/**
+ * The length of stable's history that is read before a rollout. It is long enough to show whether errors come in
+ * bursts.
+ */
+export const CALIBRATION_HISTORY_MS: Ms = 15 * 60_000;
+
+/** Stable's metric samples from before the rollout starts. */
+export interface StableSamples {
+  readonly history: readonly Sample[];
+  /** The current counter values. They are read for latency metrics, and for metrics without history. */
+  readonly current: readonly Sample[];
+}
+
+export const findMetricSample = (samples: readonly Sample[], { name }: EvidenceSpec): Sample | null =>
+  samples.find(({ metric }) => metric === name) ?? null;
+
+export const getStableSamplesForMetric = (
+  { history, current }: StableSamples,
+  metric: EvidenceSpec,
+): Readonly<Record<keyof StableSamples, Sample | null>> => ({
+  history: findMetricSample(history, metric),
+  current: findMetricSample(current, metric),
+});
+
+export const withoutProbeTraffic = (
+  { history, current }: StableSamples,
+  metrics: readonly EvidenceSpec[],
+): StableSamples => {
+  const keepUserTraffic = (sample: Sample): Sample =>
+    withoutProbesInHistory(sample, metrics.find(({ name }) => name === sample.metric)?.signals);
+  return { history: history.map(keepUserTraffic), current: current.map(keepUserTraffic) };
+};
+
+export const readStableSamples = async (
+  { now, signal }: { readonly now: Ms; readonly signal: AbortSignal },
+  provider: MetricsProvider,
+  queries: readonly BoundQuery[],
+): Promise<StableSamples> => {
+  const historyQueries = queries.filter(({ kind }) => kind !== 'measured');
+  if (historyQueries.length === 0) return { history: [], current: [] };
+  const history = await readMetricHistory(provider, historyQueries, now - CALIBRATION_HISTORY_MS, now, signal);
+  const hasHistory = ({ metric }: BoundQuery): boolean =>
+    history.some((sample) => sample.metric === metric && sample.kind === 'counters');
+  const currentQueries = historyQueries.filter((query) => query.kind === 'latency' || !hasHistory(query));
+  return { history, current: await provider.sample(currentQueries, now - 60_000, now, signal) };
+};
+
+export const calibrateMetrics = (
+  metrics: readonly EvidenceSpec[],
+  { history, current }: StableSamples,
+  canaryPods: number,
+  isSticky = false,
+): Pick<PlanInputs, 'metrics' | 'calibrations'> & { readonly findings: readonly Finding[] } => {
+  const calibratedMetrics = metrics.map((metric) => {
+    const calibration = calibrateMetric(
+      metric,
+      findMetricSample(history, metric),
+      canaryPods,
+      findMetricSample(current, metric),
+      isSticky,
+    );
+    return { metric, calibration };
+  });
+  return {
+    metrics: calibratedMetrics.map(({ metric, calibration }) =>
+      withStableBaseline(
+        metric,
+        findMetricSample(history, metric),
+        metric.kind === 'counted' ? [null] : calibration.bounds,
+      ),
+    ),
+    calibrations: Object.fromEntries(calibratedMetrics.map(({ metric, calibration }) => [metric.name, calibration])),
+    findings: calibratedMetrics.flatMap(({ metric, calibration }) => [
+      ...(calibration.history === null && !hasOnlyProbeTraffic(metric, history) ? [buildNoHistoryFinding(metric)] : []),
+      ...(metric.kind === 'latency' && calibration.bounds.length === 0 ? [buildMissingBucketsFinding(metric)] : []),
+    ]),
+  };
+};
+
+/** True if a preset's history contains only health probes. The low-traffic check already warns about this. */
+const hasOnlyProbeTraffic = (metric: EvidenceSpec, history: StableSamples['history']): boolean =>
+  metric.signals !== undefined && computeHistoricalRequestRate(findMetricSample(history, metric)) === 0;
+
+const buildNoHistoryFinding = ({ name }: EvidenceSpec): Finding =>
+  createFinding(
+    'metrics-no-history',
+    formatMetricLocation({ name }),
+    'The metrics provider has no history for stable. Whether its errors come in bursts will be measured during the steps.',
+    'Until stable has had a few errors, a rollback needs a few more failed requests. 15 minutes of history avoids this.',
+  );
+
+const buildMissingBucketsFinding = ({ name }: EvidenceSpec): Finding =>
+  createFinding(
+    'histogram-missing-buckets',
+    formatMetricLocation({ name }),
+    "Stable's histogram has no finite bucket to compare latency on.",
+    'Check that `histogram` selects the `_bucket` series.',
+  );

@@ -1,0 +1,99 @@
+// Builds the error rate and latency metrics for one variant of a preset.
+
+import type { Target } from '../model/plan.ts';
+import type { CountedSpec, LatencySpec, PresetSpec } from '../model/spec.ts';
+import type { PresetVariant } from '../ports/preset.ts';
+import { HTTP_ERROR_PATTERN } from '../promql/statuses.ts';
+
+/** The initial signals of a preset's metric. `preset-signals.ts` completes them from stable's series. */
+const EMPTY_SIGNALS = {
+  statusLabel: null,
+  podLabel: null,
+  routeLabels: [],
+  routes: [],
+  probes: [],
+  scrapes: 'not-counted',
+  baseline: [],
+} as const;
+
+type SharedMetricOptions = Pick<CountedSpec, 'onNoData' | 'dryRun' | 'replicaLabels' | 'signals'>;
+
+const getSharedMetricOptions = ({ onNoData, dryRun, replicaLabels, off = [] }: PresetSpec): SharedMetricOptions => ({
+  onNoData,
+  dryRun,
+  replicaLabels,
+  signals: { ...EMPTY_SIGNALS, off },
+});
+
+export const buildErrorRateMetric = (
+  spec: PresetSpec,
+  name: string,
+  { canary, unanswered, ...stable }: Pick<PresetVariant, 'requests' | 'failures' | 'canary' | 'unanswered'>,
+  target: Target,
+): CountedSpec => {
+  const statuses =
+    unanswered === undefined || spec.off?.includes('unanswered')
+      ? HTTP_ERROR_PATTERN
+      : `${HTTP_ERROR_PATTERN}|${unanswered}`;
+  const buildVersionSelectors = ({ requests, failures }: Pick<PresetVariant, 'requests' | 'failures'>) => ({
+    requests: expandRoutePlaceholders(requests, target),
+    failures: expandRoutePlaceholders(failures.replace(`"${HTTP_ERROR_PATTERN}"`, `"${statuses}"`), target),
+  });
+  const { ceiling, floor, slo } = spec;
+  const canaryOverride = canary === undefined ? {} : { canary: buildVersionSelectors(canary) };
+  return {
+    kind: 'counted',
+    name,
+    ...getSharedMetricOptions(spec),
+    ceiling,
+    floor,
+    slo,
+    ...buildVersionSelectors(stable),
+    ...canaryOverride,
+  };
+};
+
+export const buildLatencyMetric = (
+  spec: PresetSpec,
+  name: string,
+  variant: PresetVariant,
+  target: Target,
+): LatencySpec | null => {
+  if (variant.histogram === null) return null;
+  const { canary, unit } = variant;
+  const needsConversionToMs = spec.boundUnit === 's' && unit === 'ms';
+  const bound = needsConversionToMs && spec.bound !== null ? Number((spec.bound * 1000).toPrecision(12)) : spec.bound;
+  const histogram = expandRoutePlaceholders(variant.histogram, target);
+  const canaryOverride =
+    canary?.histogram == null ? {} : { canaryHistogram: expandRoutePlaceholders(canary.histogram, target) };
+  const limits = { ceiling: null, floor: null, slo: null };
+  return {
+    kind: 'latency',
+    name,
+    ...getSharedMetricOptions(spec),
+    ...limits,
+    histogram,
+    ...canaryOverride,
+    bound,
+    unit,
+  };
+};
+
+/**
+ * Expands `{{route}}` and its namespace to match every route of the rollout. Route names need no regex escaping,
+ * because their only special character is the dot.
+ */
+const expandRoutePlaceholders = (selector: string, { routes, namespace }: Target): string => {
+  const namespaces = [...new Set(routes.map((route) => route.namespace))].join('|');
+  const namespacedSelector = [namespace, ''].includes(namespaces)
+    ? selector
+    : selector.replace(ROUTE_NAMESPACE_PLACEHOLDER, namespaces.includes('|') ? `(${namespaces})` : namespaces);
+  return routes.length < 2
+    ? namespacedSelector
+    : namespacedSelector.replaceAll(
+        '{{route}}',
+        routes.map(({ name }) => name.replace(/[^A-Za-z0-9-]/g, '.')).join('|'),
+      );
+};
+
+const ROUTE_NAMESPACE_PLACEHOLDER = /\{\{namespace\}\}(?=[^{]*\{\{route\}\})/g;

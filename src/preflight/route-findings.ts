@@ -1,0 +1,153 @@
+// Explains why route discovery found no route, or more than one.
+
+import { createFinding, type Finding } from '../findings/finding.ts';
+import { toSentence } from '../findings/sentence.ts';
+import { canRouteAcrossNamespaces } from '../kube/objects/cross-namespace.ts';
+import { createListRef, toCacheKey } from '../kube/objects/objects.ts';
+import type { Cluster } from '../ports/cluster.ts';
+import type { StableService, TrafficRouter } from '../ports/traffic-router.ts';
+import type { RouteSupport } from '../rollout/reconciler/context.ts';
+import { findRoutesWithSeveralRouters, type RouteCandidate, type RouteCandidates } from './route-candidates.ts';
+import { describeUnsupportedApiVersions, findUnsupportedRouteKinds, MAX_NAMED_ROUTES } from './unsupported-routes.ts';
+
+/**
+ * Adds advice on skipping discovery. The failing kind may be unused, such as a CRD whose conversion webhook is gone.
+ */
+export const withSkipDiscoveryAdvice = (discoveryFinding: Finding): Finding => ({
+  ...discoveryFinding,
+  advice: [discoveryFinding.advice ?? [], 'To skip discovery of other kinds, set `route: KIND/NAME`.'].flat().join(' '),
+});
+
+export const buildUnlistedKindsFinding = (unlisted: string): Finding =>
+  createFinding('route-kinds-unlisted', 'route', unlisted, 'Set `route: KIND/NAME` to skip route discovery.');
+
+export const buildAmbiguousRouteFinding = (
+  candidates: readonly RouteCandidate[],
+  service: StableService,
+  unlisted: string | null,
+): Finding => {
+  const names = candidates.map(formatRouteName).join(', ');
+  const duplicatesText = findRoutesWithSeveralRouters(candidates)
+    .map((duplicates) => ` ${duplicates.map(formatRouteName).join(' and ')} are the same ${duplicates[0]?.ref.kind}.`)
+    .join('');
+  const prefixAdvice = duplicatesText === '' ? '' : ' Use the prefix of the controller that serves it.';
+  const unlistedNote = unlisted === null ? '' : ` ${unlisted}`;
+  return createFinding(
+    'route-ambiguous',
+    'route',
+    `Several routes point to Service ${service.name}: ${names}.${duplicatesText}${prefixAdvice}${unlistedNote}`,
+    formatRouteInputAdvice(candidates),
+  );
+};
+
+const formatRouteName = ({ word, ref }: RouteCandidate): string => `${word}/${ref.name}`;
+
+/** Suggests a `route` input to paste. There is one block per router, because a rollout uses a single router. */
+const formatRouteInputAdvice = (candidates: readonly RouteCandidate[]): string => {
+  const routers = [...new Set(candidates.map(({ router }) => router))];
+  const blocks = routers.map((router) => {
+    const lines = candidates
+      .filter((candidate) => candidate.router === router)
+      .map((candidate) => `  ${formatRouteName(candidate)}`);
+    return `route: |\n${lines.join('\n')}`;
+  });
+  return routers.length === 1
+    ? `List the routes to split:\n${blocks.join('\n')}`
+    : `List the routes to split, all from the same router:\n${blocks.join('\n# or\n')}`;
+};
+
+const listUnsupportedControllerHints = (candidates: readonly RouteCandidate[]) =>
+  candidates.flatMap(({ router, object }) => (object === null ? [] : (router.describeOtherController?.(object) ?? [])));
+
+/**
+ * Explains why routes that reference the Service were skipped, such as an Ingress without a class or with a controller
+ * that cannot split traffic.
+ */
+const describeSkippedRoutes = (passedOver: readonly RouteCandidate[]): readonly string[] => {
+  const keys = [...new Set(passedOver.map(({ ref }) => toCacheKey(ref)))].slice(0, MAX_NAMED_ROUTES);
+  return keys.map((key) => {
+    const duplicates = passedOver.filter(({ ref }) => toCacheKey(ref) === key);
+    const [hint] = listUnsupportedControllerHints(duplicates);
+    if (hint !== undefined) return `${duplicates[0]?.ref.kind} ${duplicates[0]?.ref.name} ${hint.whose}`;
+    const words = duplicates.map((candidate) => `\`${formatRouteName(candidate)}\``).join(' or ');
+    return `${duplicates[0]?.ref.kind} ${duplicates[0]?.ref.name} references the Service, but nothing identifies it as ${words}`;
+  });
+};
+
+const REPLICAS_ROUTE_ADVICE = 'Without a router that can split requests, `route: replicas` splits by pod count.';
+
+const MAX_OTHER_NAMESPACE_ROUTES = 10;
+
+/**
+ * Finds routes to the Service in other namespaces, formatted for the `route` input. They are only suggested, because
+ * the action never writes to another namespace unless asked. Most credentials cannot list them.
+ */
+const findRoutesInOtherNamespaces = async (
+  cluster: Cluster,
+  routers: readonly TrafficRouter[],
+  service: StableService,
+  signal: AbortSignal,
+): Promise<readonly string[]> => {
+  const routeNames = await Promise.all(
+    routers.flatMap((router) =>
+      router.kinds.filter(canRouteAcrossNamespaces).map(async (kind) => {
+        const response = await cluster.list(createListRef(kind, ''), signal);
+        return router
+          .candidates(response.kind === 'ok' ? response.value : [], service)
+          .filter(({ namespace }) => namespace !== service.namespace)
+          .map(({ namespace, name }) => `${kind.aliases[0]}/${namespace}/${name}`);
+      }),
+    ),
+  );
+  return routeNames.flat().slice(0, MAX_OTHER_NAMESPACE_ROUTES);
+};
+
+export const buildNoRouteFinding = async (
+  cluster: Cluster,
+  { routers, refused }: RouteSupport,
+  service: StableService,
+  { unlisted, passedOver }: RouteCandidates,
+  signal: AbortSignal,
+): Promise<Finding> => {
+  const [unsupportedRoutes, versionNotes, otherNamespaceRoutes] = await Promise.all([
+    findUnsupportedRouteKinds(cluster, refused, service, signal),
+    describeUnsupportedApiVersions(cluster, routers, signal),
+    findRoutesInOtherNamespaces(cluster, routers, service, signal),
+  ]);
+  if (otherNamespaceRoutes.length > 0) {
+    const message = `No route in namespace ${service.namespace} points to Service ${service.name}, but ${otherNamespaceRoutes.length === 1 ? 'a route in another namespace does' : 'routes in other namespaces do'}.`;
+    return createFinding(
+      'route-none-found',
+      'route',
+      message,
+      `List the routes to split:\nroute: |\n${otherNamespaceRoutes.map((line) => `  ${line}`).join('\n')}`,
+    );
+  }
+  const workarounds = [...new Set(listUnsupportedControllerHints(passedOver).map(({ wayOut }) => wayOut))];
+  const namespaceAdvice = 'For an HTTPRoute or VirtualService in another namespace, use `KIND/NAMESPACE/NAME`.';
+  const generalAdvice = [
+    ...(workarounds.length === 0 ? ['Set `route: KIND/NAME`.', namespaceAdvice] : []),
+    REPLICAS_ROUTE_ADVICE,
+  ];
+  const clauses = [
+    `No route points to Service ${service.name}.`,
+    ...(unlisted === null ? [] : [unlisted]),
+    ...describeSkippedRoutes(passedOver),
+    ...versionNotes,
+    ...unsupportedRoutes.map(({ evidence, route }) => `${evidence}, but ${route.why}`),
+  ];
+  const advice = [
+    ...workarounds,
+    ...generalAdvice,
+    ...unsupportedRoutes.map(({ route }) => `${route.name}: ${route.wayOut}`),
+  ]
+    .map(toSentence)
+    .join(' ');
+  return createFinding(
+    'route-none-found',
+    'route',
+    clauses.map(toSentence).join(' '),
+    advice,
+    unlisted === null ? {} : { code: 'forbidden' },
+  );
+};

@@ -1,0 +1,53 @@
+// Tests the queries and thresholds that config validation found suspicious against stable's data.
+
+import { createFinding, type Finding } from '../findings/finding.ts';
+import { METRIC_ALLOWANCES } from '../findings/metric-allowances.ts';
+import type { Sample } from '../model/sample.ts';
+import type { MeasuredSpec, MetricSpec, StableCheck } from '../model/spec.ts';
+import { formatMetricLocation } from './preset-findings.ts';
+
+/** Returns the current result of a metric's query for stable. */
+type StableSampler = (metric: MeasuredSpec) => Promise<Sample | undefined>;
+
+/**
+ * Reports the suspicious queries and thresholds that stable's data confirms. Nothing is reported if the provider does
+ * not respond.
+ */
+export const confirmSuspectQueries = async (
+  metrics: readonly MetricSpec[],
+  sampleStable: StableSampler,
+): Promise<readonly Finding[]> => {
+  const pendingFindings = metrics.map((metric) =>
+    metric.kind === 'measured' ? confirmSuspectQuery(metric, sampleStable) : [],
+  );
+  return (await Promise.all(pendingFindings)).flat();
+};
+
+const confirmSuspectQuery = async (metric: MeasuredSpec, sampleStable: StableSampler): Promise<readonly Finding[]> => {
+  const { stableChecks = [] } = metric;
+  const sample = stableChecks.some(({ when }) => 'above' in when) ? await sampleStable(metric) : undefined;
+  const findings = stableChecks.map(async (check): Promise<readonly Finding[]> => {
+    const { when } = check;
+    if ('isEmpty' in when) {
+      const probe = await sampleStable({ ...metric, query: when.isEmpty });
+      const isEmpty = probe?.kind === 'no-data' && probe.why === 'empty';
+      return isEmpty
+        ? [buildSuspectQueryFinding(metric, check, METRIC_ALLOWANCES.unseen, 'No series has this label value.')]
+        : [];
+    }
+    if (sample?.kind !== 'value' || sample.value <= when.above || sample.value > (when.upTo ?? sample.value)) return [];
+    const state = `The query returns ${Number(sample.value.toPrecision(4))} for stable.`;
+    return [buildSuspectQueryFinding(metric, check, METRIC_ALLOWANCES.gate, state)];
+  });
+  return (await Promise.all(findings)).flat();
+};
+
+const buildSuspectQueryFinding = (metric: MeasuredSpec, check: StableCheck, allow: string, state: string): Finding => {
+  const { severity, message, advice, when } = check;
+  const rule = 'isEmpty' in when ? 'selector-unknown-value' : 'query-unusual-gate';
+  return createFinding(rule, formatMetricLocation(metric), `${state} ${message}`, advice, {
+    severity,
+    code: 'invalid-config',
+    allow,
+  });
+};

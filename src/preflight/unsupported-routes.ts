@@ -1,0 +1,151 @@
+// Detects route kinds, API versions and meshes that no router supports.
+
+import { createFinding, type Finding } from '../findings/finding.ts';
+import { toSentence } from '../findings/sentence.ts';
+import {
+  createListRef,
+  formatObjectRef,
+  getApiGroup,
+  type KubeObject,
+  type ObjectRef,
+} from '../kube/objects/objects.ts';
+import { specMentionsService } from '../kube/objects/service-host.ts';
+import type { CallResult, Cluster } from '../ports/cluster.ts';
+import type { StableService, TrafficRouter } from '../ports/traffic-router.ts';
+import type { UnsupportedRouter } from '../ports/unsupported-router.ts';
+import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
+import { formatGroupResource } from './path-kinds.ts';
+
+export const MAX_NAMED_ROUTES = 3;
+
+interface InstalledUnsupportedRoute {
+  readonly route: UnsupportedRouter;
+  readonly evidence: string;
+}
+
+/**
+ * Finds the unsupported route kinds that the cluster serves. Errors are ignored, because this only adds detail to
+ * another error.
+ */
+export const findUnsupportedRouteKinds = async (
+  cluster: Cluster,
+  refused: readonly UnsupportedRouter[],
+  service: StableService,
+  signal: AbortSignal,
+): Promise<readonly InstalledUnsupportedRoute[]> => {
+  const kinds = refused.flatMap((route) => route.kinds.map((kind) => ({ route, kind })));
+  const response = await cluster.discover(
+    kinds.map(({ kind }) => kind),
+    signal,
+  );
+  if (response.kind !== 'ok') return [];
+  const servedKinds = kinds.flatMap(({ route, kind }, index) => {
+    const [apiVersion] = response.value[index] ?? [];
+    return apiVersion === undefined ? [] : [{ route, kind: { ...kind, apiVersion } }];
+  });
+  const kindLists = await Promise.all(
+    servedKinds.map(async ({ route, kind }) => ({
+      route,
+      kind,
+      names: listNamesReferencingService(
+        await cluster.list(createListRef(kind, kind.isNamespaced ? service.namespace : ''), signal),
+        service,
+      ),
+    })),
+  );
+  return refused.flatMap((route) => {
+    const routeKindLists = kindLists.filter((kindList) => kindList.route === route);
+    const objects = routeKindLists.flatMap(({ kind, names }) => names.map((name) => `${kind.kind} ${name}`));
+    const [first] = routeKindLists;
+    if (first === undefined || (objects.length === 0 && route.isUsual === true)) return [];
+    const evidence =
+      objects.length === 0
+        ? `This cluster serves ${first.kind.plural}.${getApiGroup(first.kind)}`
+        : `${objects.slice(0, MAX_NAMED_ROUTES).join(', ')} (${getApiGroup(first.kind)}) ${objects.length === 1 ? 'references' : 'reference'} the Service`;
+    return [{ route, evidence }];
+  });
+};
+
+const listNamesReferencingService = (
+  response: CallResult<readonly KubeObject[]>,
+  service: StableService,
+): readonly string[] =>
+  response.kind === 'ok'
+    ? response.value.filter((object) => specMentionsService(object, service)).map(({ metadata }) => metadata.name)
+    : [];
+
+/** Returns a finding if an unsupported mesh is installed that also reads this kind of route, and otherwise null. */
+export const checkUnsupportedMesh = async (
+  cluster: Cluster,
+  refused: readonly UnsupportedRouter[],
+  routes: readonly ObjectRef[],
+  signal: AbortSignal,
+): Promise<Finding | null> => {
+  const meshKinds = refused.flatMap((route) => {
+    const affectedRoute = routes.find((ref) => route.takes.includes(`${ref.plural}.${getApiGroup(ref)}`));
+    return affectedRoute === undefined ? [] : route.kinds.map((kind) => ({ route, kind, taken: affectedRoute }));
+  });
+  if (meshKinds.length === 0) return null;
+  const response = await cluster.discover(
+    meshKinds.map(({ kind }) => kind),
+    signal,
+  );
+  if (response.kind !== 'ok') return toApiErrorFinding(response, 'route kinds', cluster.server);
+  const installedMesh = meshKinds.find((_, index) => (response.value[index]?.length ?? 0) > 0);
+  if (installedMesh === undefined) return null;
+  const { route, kind, taken } = installedMesh;
+  return createFinding(
+    'route-mesh-unsupported',
+    formatObjectRef(taken),
+    `This cluster serves ${kind.plural}.${getApiGroup(kind)}, and ${route.why}.`,
+    `${toSentence(route.wayOut)} If that mesh is no longer running, delete its CRDs (\`kubectl get crd\`).`,
+  );
+};
+
+/**
+ * Returns a finding if the named route exists in an unsupported API group, and otherwise null. Read errors are ignored.
+ */
+export const checkRouteInUnsupportedGroup = async (
+  cluster: Cluster,
+  refused: readonly UnsupportedRouter[],
+  { kind, namespace, name }: Pick<ObjectRef, 'kind' | 'namespace' | 'name'>,
+  signal: AbortSignal,
+): Promise<Finding | null> => {
+  for (const route of refused)
+    for (const type of route.kinds.filter((refusedKind) => refusedKind.kind === kind && refusedKind.isNamespaced)) {
+      const response = await cluster.list(createListRef(type, namespace), signal);
+      if (response.kind !== 'ok' || !response.value.some(({ metadata }) => metadata.name === name)) continue;
+      const where = `${kind} ${namespace}/${name}`;
+      return createFinding(
+        'route-group-unsupported',
+        where,
+        `${where} belongs to API group ${getApiGroup(type)}, and ${route.why}.`,
+        toSentence(route.wayOut),
+      );
+    }
+  return null;
+};
+
+const stripApiGroup = (apiVersion: string): string => apiVersion.slice(apiVersion.indexOf('/') + 1);
+
+/**
+ * Describes the route kinds that the cluster serves only in unsupported API versions, which discovery skips. Errors are
+ * ignored, because this only adds detail to another error.
+ */
+export const describeUnsupportedApiVersions = async (
+  cluster: Cluster,
+  routers: readonly TrafficRouter[],
+  signal: AbortSignal,
+): Promise<readonly string[]> => {
+  const allKinds = routers.flatMap(({ kinds }) => kinds);
+  const kinds = [...new Map(allKinds.map((kind) => [formatGroupResource(kind), kind])).values()];
+  const response = await cluster.discover(kinds, signal);
+  if (response.kind !== 'ok') return [];
+  return kinds.flatMap((kind, index) => {
+    const servedVersions = (response.value[index] ?? []).map(stripApiGroup);
+    if (servedVersions.length === 0 || servedVersions.some((version) => kind.versions.includes(version))) return [];
+    return [
+      `The cluster serves ${formatGroupResource(kind)} only in ${servedVersions.join(', ')}, but the action supports only ${kind.versions.join(', ')}`,
+    ];
+  });
+};
