@@ -78,18 +78,20 @@ const extractAppCounters = (series: readonly Series[], pods: string, deployment:
   const names = [...new Set(labelSets.map((labels) => labels['__name__'] ?? ''))]
     .filter((name) => SAFE_PROMETHEUS_NAME.test(name) && !UNRELATED_COUNTER_NAME.test(stripAppPrefix(name, deployment)))
     .sort((a, b) => a.length - b.length || (a < b ? -1 : 1));
-  return names.flatMap((name) => {
+  const counters: AppCounter[] = [];
+  for (const name of names) {
     const status = findStatusLabelWithSuccesses(labelSets.filter((labels) => labels['__name__'] === name));
-    if (status === undefined) return [];
-    return {
+    if (status === undefined) continue;
+    counters.push({
       calls: 'http',
       requests: `${name}{${pods}, ${status}!=""}`,
       failures: `${name}{${pods}, ${status}=~"${HTTP_ERROR_PATTERN}"}`,
       ...findMatchingHistogram(name, names, pods),
       countsIncomingRequests:
         /_(?:total|count)$/.test(name) && INCOMING_COUNTER_NAME.test(stripAppPrefix(name, deployment)),
-    };
-  });
+    });
+  }
+  return counters;
 };
 
 const stripAppPrefix = (name: string, deployment: string): string => {
@@ -118,10 +120,9 @@ const findMatchingHistogram = (
       /_(?:s|secs?|seconds|ms|millis|milliseconds)_count$/.test(metricName) &&
       getNamePrefix(metricName) === getNamePrefix(name),
   );
-  return durationCounter === undefined
-    ? { histogram: null, unit: null }
-    : {
-        histogram: `${durationCounter.replace(/_count$/, '_bucket')}{${pods}}`,
-        unit: /_s[a-z]*_count$/.test(durationCounter) ? 's' : 'ms',
-      };
+  if (durationCounter === undefined) return { histogram: null, unit: null };
+  return {
+    histogram: `${durationCounter.replace(/_count$/, '_bucket')}{${pods}}`,
+    unit: /_s[a-z]*_count$/.test(durationCounter) ? 's' : 'ms',
+  };
 };

@@ -59,9 +59,10 @@ const needsSecondScrape = (findings: readonly Finding[]): boolean =>
 /** Returns the creation time of stable's oldest pod, or null if no pod was read. */
 export const findOldestStablePodTime = (workload: Workload, cache: ObjectCache, target: Target): Ms | null => {
   const names = new Set(Object.keys(workload.observe(cache, target).stable?.lives ?? {}));
-  const creationTimes = [...cache.lists.values()].flat().flatMap(({ metadata }) => {
-    const createdAt = names.has(metadata.name) ? Date.parse(metadata.creationTimestamp ?? '') : Number.NaN;
-    return Number.isNaN(createdAt) ? [] : [createdAt];
-  });
+  const creationTimes = [...cache.lists.values()]
+    .flat()
+    .filter(({ metadata }) => names.has(metadata.name))
+    .map(({ metadata }) => Date.parse(metadata.creationTimestamp ?? ''))
+    .filter((createdAt) => !Number.isNaN(createdAt));
   return creationTimes.length === 0 ? null : Math.min(...creationTimes);
 };

@@ -66,30 +66,20 @@ export const calibrateMetrics = (
   canaryPods: number,
   isSticky = false,
 ): Pick<PlanInputs, 'metrics' | 'calibrations'> & { readonly findings: readonly Finding[] } => {
-  const calibratedMetrics = metrics.map((metric) => {
-    const calibration = calibrateMetric(
-      metric,
-      findMetricSample(history, metric),
-      canaryPods,
-      findMetricSample(current, metric),
-      isSticky,
-    );
-    return { metric, calibration };
-  });
-  return {
-    metrics: calibratedMetrics.map(({ metric, calibration }) =>
-      withStableBaseline(
-        metric,
-        findMetricSample(history, metric),
-        metric.kind === 'counted' ? [null] : calibration.bounds,
-      ),
-    ),
-    calibrations: Object.fromEntries(calibratedMetrics.map(({ metric, calibration }) => [metric.name, calibration])),
-    findings: calibratedMetrics.flatMap(({ metric, calibration }) => [
-      ...(calibration.history === null && !hasOnlyProbeTraffic(metric, history) ? [buildNoHistoryFinding(metric)] : []),
-      ...(metric.kind === 'latency' && calibration.bounds.length === 0 ? [buildMissingBucketsFinding(metric)] : []),
-    ]),
-  };
+  const calibratedMetrics: EvidenceSpec[] = [];
+  const calibrations = new Map<string, PlanInputs['calibrations'][string]>();
+  const findings: Finding[] = [];
+  for (const metric of metrics) {
+    const historySample = findMetricSample(history, metric);
+    const calibration = calibrateMetric(metric, historySample, canaryPods, findMetricSample(current, metric), isSticky);
+    const bounds = metric.kind === 'counted' ? [null] : calibration.bounds;
+    calibratedMetrics.push(withStableBaseline(metric, historySample, bounds));
+    calibrations.set(metric.name, calibration);
+    if (calibration.history === null && !hasOnlyProbeTraffic(metric, history))
+      findings.push(buildNoHistoryFinding(metric));
+    if (metric.kind === 'latency' && calibration.bounds.length === 0) findings.push(buildMissingBucketsFinding(metric));
+  }
+  return { metrics: calibratedMetrics, calibrations: Object.fromEntries(calibrations), findings };
 };
 
 /** True if a preset's history contains only health probes. The low-traffic check already warns about this. */

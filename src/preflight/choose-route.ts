@@ -77,11 +77,11 @@ export const chooseRoute = async (
     choice?.kind === 'objects' && router !== null
       ? await resolveNamedRoutes(cluster, router, choice, namespace, signal)
       : await discoverRoute(cluster, routing, { ...service, name: name ?? '' }, signal, getRequestedRoutes(choice));
-  if (!selection.ok && selection.problem.code === 'route-not-found')
-    return problem(
-      (await checkUnsupportedRouteGroup(cluster, routing, choice, namespace, signal)) ?? selection.problem,
-    );
-  if (!selection.ok) return selection;
+  if (!selection.ok) {
+    if (selection.problem.code !== 'route-not-found') return selection;
+    const groupFinding = await checkUnsupportedRouteGroup(cluster, routing, choice, namespace, signal);
+    return problem(groupFinding ?? selection.problem);
+  }
   const meshFinding = await checkUnsupportedMesh(cluster, routing.refused, selection.value.routes, signal);
   return meshFinding === null ? selection : problem(meshFinding);
 };
@@ -178,6 +178,22 @@ const listRouteNames = async (cluster: Cluster, ref: ObjectRef, signal: AbortSig
   return response.kind === 'ok' ? response.value.map(({ metadata }) => metadata.name) : [];
 };
 
+const formatMissingRouteAdvice = (
+  ref: ObjectRef,
+  existingNames: readonly string[],
+  kinds: readonly SupportedRouteKind[],
+): string => {
+  const nearestName = findClosestName(ref.name, existingNames);
+  if (nearestName !== null) return `Did you mean "${nearestName}"?`;
+  const existingNamesText = existingNames.length === 0 ? '' : ` (found: ${formatNameList(existingNames)})`;
+  const namespaceAdvice = canRouteAcrossNamespaces(ref)
+    ? 'For a route in another namespace, use `KIND/NAMESPACE/NAME`'
+    : `Routes must be in the Deployment's namespace, so move a route from another namespace to ${ref.namespace}`;
+  const { elsewhere } = kinds.find(({ kind }) => kind === ref.kind) ?? {};
+  const elsewhereText = elsewhere === undefined ? '' : `; ${elsewhere}`;
+  return `Check the name${existingNamesText}, or omit \`route\`. ${namespaceAdvice}${elsewhereText}.`;
+};
+
 /** Returns a finding for each named route that does not exist. */
 export const checkMissingRoutes = (
   cluster: Cluster,
@@ -194,13 +210,7 @@ export const checkMissingRoutes = (
         const groupFinding = await checkRouteInUnsupportedGroup(cluster, refused, ref, signal);
         if (groupFinding !== null) return groupFinding;
         const names = await listRouteNames(cluster, ref, signal);
-        const nearestName = findClosestName(ref.name, names);
-        const existingNamesText = names.length === 0 ? '' : ` (found: ${formatNameList(names)})`;
-        const { elsewhere } = kinds.find(({ kind }) => kind === ref.kind) ?? {};
-        const advice =
-          nearestName === null
-            ? `Check the name${existingNamesText}, or omit \`route\`. ${canRouteAcrossNamespaces(ref) ? 'For a route in another namespace, use `KIND/NAMESPACE/NAME`' : `Routes must be in the Deployment's namespace, so move a route from another namespace to ${ref.namespace}`}${elsewhere === undefined ? '' : `; ${elsewhere}`}.`
-            : `Did you mean "${nearestName}"?`;
+        const advice = formatMissingRouteAdvice(ref, names, kinds);
         return createFinding('route-missing', formatObjectRef(ref), `${formatObjectRef(ref)} does not exist.`, advice);
       }),
   );
@@ -239,15 +249,15 @@ const listRouteSources = (
       const ref = createListRef(path.type, namespace);
       return { path, ref, objects: (cache) => getCachedList(cache, ref) };
     });
-  return choice.routes.flatMap(({ kind: alias, name, namespace: routeNamespace }) => {
+  const sources: RouteSource[] = [];
+  for (const { kind: alias, name, namespace: routeNamespace } of choice.routes) {
     const kind = router.kinds.find(({ aliases }) => aliases.includes(alias))?.kind;
     const path = paths.find((pathKind) => pathKind.router === router.name && pathKind.type.kind === kind);
-    if (path === undefined) return [];
+    if (path === undefined) continue;
     const ref = createObjectRef(path.type, routeNamespace ?? namespace, name);
-    return [
-      { path, ref, objects: (cache: ObjectCache) => [getCachedObject(cache, ref)].filter((object) => object !== null) },
-    ];
-  });
+    sources.push({ path, ref, objects: (cache) => [getCachedObject(cache, ref)].filter((object) => object !== null) });
+  }
+  return sources;
 };
 
 /**
@@ -266,10 +276,10 @@ export const withInferredService = async (
   const responses = await Promise.all(
     sources.map(({ ref }) => readObjectsIntoCache(input.cluster, [ref], input.signal)),
   );
-  const cache = responses.reduce(
-    (merged, response) => (response.kind === 'read' ? mergeCaches(merged, response.cache) : merged),
-    EMPTY_CACHE,
-  );
+  let cache = EMPTY_CACHE;
+  for (const response of responses) {
+    if (response.kind === 'read') cache = mergeCaches(cache, response.cache);
+  }
   const filterServiceNames = (
     test: (path: TrafficPathKind, object: KubeObject, service: ServiceHost) => boolean,
   ): readonly string[] =>
@@ -281,6 +291,7 @@ export const withInferredService = async (
   const [activeService, ...otherActiveServices] = filterServiceNames(
     (path, object, host) => path.splits(object, host) && path.routesToService(object, host) === true,
   );
+  if (activeService !== undefined && otherActiveServices.length === 0) return { ...request, service: activeService };
   const routedServices = filterServiceNames(
     (path, object, host) => path.splits(object, host) || path.routesToService(object, host) === true,
   );
@@ -288,11 +299,6 @@ export const withInferredService = async (
   const [firstService, ...otherServices] = routedServices.filter(
     (name) => !routedServices.some((other) => name === `${other}-canary`),
   );
-  const inferredService =
-    activeService !== undefined && otherActiveServices.length === 0
-      ? activeService
-      : otherServices.length === 0
-        ? firstService
-        : undefined;
-  return inferredService === undefined ? request : { ...request, service: inferredService };
+  if (firstService !== undefined && otherServices.length === 0) return { ...request, service: firstService };
+  return request;
 };

@@ -23,7 +23,7 @@ const canCopyKind = async (
   const response = await cluster.list(createListRef(COPIED_RESOURCE_KINDS[kind], namespace), signal);
   if (response.kind !== 'ok' || response.value.length === 0) return false;
   const rbacResult = await findDeniedPermissions(cluster, listCopyPermissions([kind]), namespace, signal);
-  return 'denied' in rbacResult && rbacResult.denied.length === 0;
+  return rbacResult.ok && rbacResult.value.length === 0;
 };
 
 /**

@@ -42,15 +42,18 @@ export interface DryRunInput {
   readonly plan: Plan;
 }
 
-const listWorkloadStages = ({ target, abilities, steps }: Plan): readonly WorkloadStage[] => [
-  ...(target.autoscaler === null ? [] : [{ kind: 'hold-autoscaler' } as const]),
-  ...(target.canaryService === null ? [] : [{ kind: 'canary-service' } as const]),
-  ...(target.companions.length === 0 ? [] : [{ kind: 'companions' } as const]),
-  ...(getWorkloadKind(target).updatesStable ? [] : [{ kind: 'pin' } as const]),
-  ...(target.preview?.own == null ? [] : [{ kind: 'preview' } as const]),
-  { kind: 'canary', replicas: abilities.unit === 'pods' ? 0 : (steps[0]?.canaryReplicas ?? 1) },
-  ...(getWorkloadKind(target).updatesStable ? [{ kind: 'update-stable' } as const] : []),
-];
+const listWorkloadStages = ({ target, abilities, steps }: Plan): readonly WorkloadStage[] => {
+  const { updatesStable } = getWorkloadKind(target);
+  const stages: WorkloadStage[] = [];
+  if (target.autoscaler !== null) stages.push({ kind: 'hold-autoscaler' });
+  if (target.canaryService !== null) stages.push({ kind: 'canary-service' });
+  if (target.companions.length > 0) stages.push({ kind: 'companions' });
+  if (!updatesStable) stages.push({ kind: 'pin' });
+  if (target.preview?.own != null) stages.push({ kind: 'preview' });
+  stages.push({ kind: 'canary', replicas: abilities.unit === 'pods' ? 0 : (steps[0]?.canaryReplicas ?? 1) });
+  if (updatesStable) stages.push({ kind: 'update-stable' });
+  return stages;
+};
 
 /**
  * Builds every kind of write that a rollout makes, from the current cluster state: fencing tokens, new objects, weights
@@ -65,40 +68,29 @@ export const buildPlannedWrites = ({
   plan,
 }: DryRunInput): { readonly requests: readonly WriteRequest[]; readonly findings: readonly Finding[] } => {
   const { target, original, steps } = plan;
+  const results = listWorkloadStages(plan).map((stage) => workload.plan(seen, target, stage, guard));
   // A selector switch writes nothing at weight 0, so the dry run uses its last step.
   const step = target.selectors === undefined ? steps[0] : steps.at(-1);
-  const workloadResults = listWorkloadStages(plan).map((stage) => workload.plan(seen, target, stage, guard));
   // When traffic is split by pod count, the weight is the size of the canary Deployment, which does not exist yet.
-  const weightResults =
-    plan.abilities.unit === 'pods' || step === undefined
-      ? []
-      : [
-          router.plan(
-            seen,
-            target,
-            { ...toWeightOnlyTraffic(step.weight), cohort: target.preview?.cohort ?? null },
-            guard,
-            original,
-          ),
-        ];
-  const results = [...workloadResults, ...weightResults];
+  if (plan.abilities.unit !== 'pods' && step !== undefined) {
+    const traffic = { ...toWeightOnlyTraffic(step.weight), cohort: target.preview?.cohort ?? null };
+    results.push(router.plan(seen, target, traffic, guard, original));
+  }
+  const writes: WriteRequest[] = [];
+  const findings: Finding[] = [];
+  for (const result of results) {
+    if (result.ok) writes.push(...result.value);
+    else findings.push(createFinding('route-write-impossible', 'plan', result.problem));
+  }
   const claims = [...target.routes, ...workload.marked(target)]
     .map((ref) => buildClaimRequest(seen, ref, [guard.holder, guard.wayBack]))
     .filter((request) => request !== null);
-  return {
-    requests: [
-      ...claims,
-      ...selectDryRunnableRequests(
-        results.flatMap((result) => (result.ok ? result.value : [])),
-        seen,
-        target,
-      ),
-      ...buildWatchdogDryRunRequests({ router, watchdog, guard }, plan, seen),
-    ],
-    findings: results.flatMap((result) =>
-      result.ok ? [] : [createFinding('route-write-impossible', 'plan', result.problem)],
-    ),
-  };
+  const requests = [
+    ...claims,
+    ...selectDryRunnableRequests(writes, seen, target),
+    ...buildWatchdogDryRunRequests({ router, watchdog, guard }, plan, seen),
+  ];
+  return { requests, findings };
 };
 
 /** Dry-runs the plan's writes. If a rejection names an object that the manifest defines, the advice gives its line. */
@@ -146,20 +138,20 @@ const sendDryRunRequests = async (
   const pod = input.workload.samplePod(input.seen, input.plan.target);
   // The sample pod may already have been dry-run, because the cluster checks need the pod as admission leaves it.
   const isPodAdmitted = getCachedObject(input.seen, pod.ref) !== null;
-  const unfencedRequests = requests.map((request) =>
+  const sentRequests = requests.map((request) =>
     withAnnotationsMap(withoutFencingTokenTests(request, input), input.seen),
   );
-  const sentRequests = [...unfencedRequests, ...(isPodAdmitted ? [] : [pod])];
+  if (!isPodAdmitted) sentRequests.push(pod);
   const responses = await Promise.all(
     sentRequests.map((request) => input.cluster.send(request, { dryRun: true, signal })),
   );
-  const refusals = responses.flatMap((response, index) => {
+  const refusals: Finding[] = [];
+  for (const [index, response] of responses.entries()) {
     const request = sentRequests[index];
-    if (request === undefined || response.kind === 'ok' || isWatchdogNameConflict(request, response)) return [];
-    return [
-      toApiErrorFinding(response, `${request.verb} ${formatObjectRef(request.ref)} (dry run)`, input.cluster.server),
-    ];
-  });
+    if (request === undefined || response.kind === 'ok' || isWatchdogNameConflict(request, response)) continue;
+    const where = `${request.verb} ${formatObjectRef(request.ref)} (dry run)`;
+    refusals.push(toApiErrorFinding(response, where, input.cluster.server));
+  }
   const isTransient = responses.some(
     ({ kind }) => kind === 'conflict' || kind === 'unreachable' || kind === 'throttled',
   );
@@ -233,15 +225,16 @@ const checkAdmissionRewritesRoute = (
   responses: readonly CallResult<KubeObject>[],
 ): readonly Finding[] => {
   const createdKeys = listRouterCreatedRefs(plan.target).map(toCacheKey);
-  const createdObjects = sentRequests.flatMap(({ verb, ref }, index) => {
+  const createdObjects = new Map<string, KubeObject>();
+  for (const [index, { verb, ref }] of sentRequests.entries()) {
     const response = responses[index];
     const isCreated = verb === 'create' && createdKeys.includes(toCacheKey(ref)) && response?.kind === 'ok';
-    return isCreated ? [[toCacheKey(ref), response.value] as const] : [];
-  });
-  const cacheAfterWrite = mergeCaches(seen, { objects: new Map(createdObjects), lists: new Map() });
-  const currentTraffic =
-    createdObjects.length === 0 ? null : router.current(cacheAfterWrite, plan.target, plan.original);
-  if (currentTraffic === null || currentTraffic.ok) return [];
+    if (isCreated) createdObjects.set(toCacheKey(ref), response.value);
+  }
+  if (createdObjects.size === 0) return [];
+  const cacheAfterWrite = mergeCaches(seen, { objects: createdObjects, lists: new Map() });
+  const currentTraffic = router.current(cacheAfterWrite, plan.target, plan.original);
+  if (currentTraffic.ok) return [];
   return [
     createFinding(
       'admission-rewrites-route',
@@ -295,15 +288,15 @@ const isAuxiliaryPatchOperation = (operation: Readonly<Record<string, unknown>>)
   operation['op'] === 'test' || /^\/metadata\/(annotations|labels)$/.test(String(operation['path']));
 
 /** Formats the JSON Pointer `/spec/containers/0/image` as `spec.containers[0].image`. */
-const formatJsonPointer = (pointer: string): string =>
-  pointer
-    .split('/')
-    .slice(1)
-    .map((part) => part.replaceAll('~1', '/').replaceAll('~0', '~'))
-    .reduce(
-      (path, part) => (/^\d+$|^-$|[./]/.test(part) ? `${path}[${part}]` : path === '' ? part : `${path}.${part}`),
-      '',
-    );
+const formatJsonPointer = (pointer: string): string => {
+  let path = '';
+  for (const escapedPart of pointer.split('/').slice(1)) {
+    const part = escapedPart.replaceAll('~1', '/').replaceAll('~0', '~');
+    if (/^\d+$|^-$|[./]/.test(part)) path += `[${part}]`;
+    else path += path === '' ? part : `.${part}`;
+  }
+  return path;
+};
 
 interface SamplePodInput {
   readonly cluster: Cluster;

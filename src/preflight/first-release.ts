@@ -111,20 +111,11 @@ const checkAppAlreadyRunning = async (
   const hasHelmDefaultName =
     HELM_DEFAULT_RELEASE_NAME.test(deployment) && !names.some((name) => HELM_DEFAULT_RELEASE_NAME.test(name));
   const message = `Deployment ${deployment} is new, but the same app already runs as ${names.slice(0, MAX_NAMED_DEPLOYMENTS).join(', ')}, which this release does not update.`;
-  return [
-    hasHelmDefaultName
-      ? createFinding(
-          'helm-release-name',
-          'manifest',
-          message,
-          "`release-name` is Helm's default release name. Render the chart with `helm template RELEASE CHART`.",
-          { allow: 'release-name' },
-        )
-      : createFinding(
-          'app-already-running',
-          'manifest',
-          message,
-          'To update the existing Deployment, use its name in the manifest.',
-        ),
-  ];
+  if (hasHelmDefaultName) {
+    const advice =
+      "`release-name` is Helm's default release name. Render the chart with `helm template RELEASE CHART`.";
+    return [createFinding('helm-release-name', 'manifest', message, advice, { allow: 'release-name' })];
+  }
+  const advice = 'To update the existing Deployment, use its name in the manifest.';
+  return [createFinding('app-already-running', 'manifest', message, advice)];
 };

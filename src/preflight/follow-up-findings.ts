@@ -73,12 +73,11 @@ const withExternalNameAdvice = (
     ),
   );
   if (finding.code !== 'route-not-found' || finding.where !== 'route' || alias === undefined) return finding;
+  const aliasAdvice = `Point the route to Service ${name} instead of ${alias.metadata.name}.`;
   return {
     ...finding,
     message: `${toSentence(finding.message)} Service ${alias.metadata.name} is an ExternalName alias for it, and traffic to an alias is not split.`,
-    advice: [`Point the route to Service ${name} instead of ${alias.metadata.name}.`, finding.advice ?? []]
-      .flat()
-      .join(' '),
+    advice: finding.advice === null ? aliasAdvice : `${aliasAdvice} ${finding.advice}`,
   };
 };
 
@@ -95,22 +94,17 @@ const RULES_THAT_SUGGEST_REPLICAS: readonly RuleId[] = [
  */
 const withReplicasWeightAdvice = (finding: Finding, { steps }: Pick<Spec, 'steps'>, podCount: number): Finding => {
   if (finding.advice === null || !RULES_THAT_SUGGEST_REPLICAS.some((rule) => rule === finding.rule)) return finding;
+  const limits: string[] = [];
+  if (steps.some(({ weight }) => weight >= ALL_TRAFFIC)) {
+    if (finding.rule !== 'route-without-service')
+      limits.push('For blue-green without a router, set `route: selector` and remove `weights`.');
+    limits.push('With `replicas`, no version gets all traffic, so remove `strategy: blue-green` and weight 100.');
+  }
   const isTooFine = podCount > 0 && findCoarseFirstWeightProblem(steps[0]?.weight || ALL_TRAFFIC, podCount) !== null;
-  const limits = [
-    ...(steps.some(({ weight }) => weight >= ALL_TRAFFIC)
-      ? [
-          ...(finding.rule === 'route-without-service'
-            ? []
-            : ['For blue-green without a router, set `route: selector` and remove `weights`.']),
-          'With `replicas`, no version gets all traffic, so remove `strategy: blue-green` and weight 100.',
-        ]
-      : []),
-    ...(isTooFine
-      ? [
-          `With \`replicas\` and ${podCount === 1 ? 'one pod' : `${podCount} pods`}, also set ${suggestReplicaWeights(podCount)}.`,
-        ]
-      : []),
-  ];
+  if (isTooFine)
+    limits.push(
+      `With \`replicas\` and ${podCount === 1 ? 'one pod' : `${podCount} pods`}, also set ${suggestReplicaWeights(podCount)}.`,
+    );
   return limits.length === 0 ? finding : { ...finding, advice: [toSentence(finding.advice), ...limits].join(' ') };
 };
 
@@ -123,21 +117,17 @@ const countStableReplicas = (discoveryCache: ObjectCache, namespace: string, nam
 
 /** Explains why no route was chosen. Returns nothing if the cause is an ambiguous Service that was already reported. */
 export const explainRouteFailure = (
-  problem: Finding,
+  routeFinding: Finding,
   { spec, namespace }: { readonly spec: Spec; readonly namespace: string },
   service: string | null,
   reportedFindings: readonly Finding[],
   discoveryCache: ObjectCache,
-): readonly Finding[] =>
-  service === null && problem.where === 'route' && reportedFindings.some(({ code }) => code === 'ambiguous-service')
-    ? []
-    : [
-        withReplicasWeightAdvice(
-          withExternalNameAdvice(problem, discoveryCache, namespace, service),
-          spec,
-          countStableReplicas(discoveryCache, namespace, spec.deployment),
-        ),
-      ];
+): readonly Finding[] => {
+  const isServiceAmbiguous = service === null && reportedFindings.some(({ code }) => code === 'ambiguous-service');
+  if (isServiceAmbiguous && routeFinding.where === 'route') return [];
+  const finding = withExternalNameAdvice(routeFinding, discoveryCache, namespace, service);
+  return [withReplicasWeightAdvice(finding, spec, countStableReplicas(discoveryCache, namespace, spec.deployment))];
+};
 
 /** Runs the cluster checks that do not depend on the route, and returns their errors. */
 export const findRouteIndependentErrors = async (

@@ -56,45 +56,25 @@ const validateCheckJob = async (
   const { target } = preflight.plan;
   const values = buildJobPlaceholderValues(preflight.plan, -1);
   const creation = buildCheckJobCreateRequest(job, { target, step: -1, values, stateUid: null });
+  const findings: Finding[] = [];
+  for (const name of ['service', 'preview', 'image'] as const) {
+    if (values[name] !== '' || !JSON.stringify(job.manifest).includes(`{{${name}}}`)) continue;
+    const message = `\`{{${name}}}\` has no value in this release.`;
+    findings.push(createFinding('check-job-placeholder', job.file, message, EMPTY_PLACEHOLDER_ADVICE[name]));
+  }
   const { namespace = target.namespace } = asRecord(asRecord(job.manifest)['metadata']);
-  const selector = findMatchingAppSelector(
-    preflight,
-    asRecord(asRecord(getJobPodTemplate(creation)['metadata'])['labels']),
-  );
-  const emptyPlaceholders = (['service', 'preview', 'image'] as const).filter(
-    (name) => values[name] === '' && JSON.stringify(job.manifest).includes(`{{${name}}}`),
-  );
-  return [
-    ...emptyPlaceholders.map((name) =>
-      createFinding(
-        'check-job-placeholder',
-        job.file,
-        `\`{{${name}}}\` has no value in this release.`,
-        EMPTY_PLACEHOLDER_ADVICE[name],
-      ),
-    ),
-    ...(namespace === target.namespace || namespace === '{{namespace}}'
-      ? []
-      : [
-          createFinding(
-            'check-job-namespace',
-            job.file,
-            `The Job specifies a different namespace, but it would run in ${target.namespace}.`,
-            'Remove `metadata.namespace`.',
-          ),
-        ]),
-    ...(selector === null
-      ? []
-      : [
-          createFinding(
-            'check-job-labels',
-            job.file,
-            `The Job's pods match the app's selector ${selector}, so user traffic could reach the test.`,
-            "Change the labels of the Job's pods.",
-          ),
-        ]),
-    ...(await dryRunCheckJob(input, job, creation)),
-  ];
+  if (namespace !== target.namespace && namespace !== '{{namespace}}') {
+    const message = `The Job specifies a different namespace, but it would run in ${target.namespace}.`;
+    findings.push(createFinding('check-job-namespace', job.file, message, 'Remove `metadata.namespace`.'));
+  }
+  const podLabels = asRecord(asRecord(getJobPodTemplate(creation)['metadata'])['labels']);
+  const selector = findMatchingAppSelector(preflight, podLabels);
+  if (selector !== null) {
+    const message = `The Job's pods match the app's selector ${selector}, so user traffic could reach the test.`;
+    findings.push(createFinding('check-job-labels', job.file, message, "Change the labels of the Job's pods."));
+  }
+  findings.push(...(await dryRunCheckJob(input, job, creation)));
+  return findings;
 };
 
 const EMPTY_PLACEHOLDER_ADVICE = {
@@ -143,9 +123,7 @@ const dryRunCheckJob = async (
   );
   // Only rejections by Kubernetes' built-in admission count, because a webhook may reject a pod just because no Job
   // owns it.
-  const podFinding =
-    podResponse.kind === 'forbidden' && podResponse.message.startsWith('pods "')
-      ? toApiErrorFinding(podResponse, file, cluster.server)
-      : null;
-  return podFinding?.code === 'refused-by-cluster' ? [podFinding] : [];
+  if (podResponse.kind !== 'forbidden' || !podResponse.message.startsWith('pods "')) return [];
+  const podFinding = toApiErrorFinding(podResponse, file, cluster.server);
+  return podFinding.code === 'refused-by-cluster' ? [podFinding] : [];
 };

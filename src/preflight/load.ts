@@ -104,9 +104,9 @@ const sendTrialRequestsToStable = async (
   return (await Promise.all(trials)).flat();
 };
 
-const describeTrialFailure = ({ request, response }: LoadTrial): readonly string[] => {
+const describeTrialFailure = ({ request, response }: LoadTrial): string | null => {
   const error = response.kind === 'unsent' ? response.why : describeLoadResponseError(request, response);
-  return error === null ? [] : [`${formatLoadRequest(request)}: ${error}`];
+  return error === null ? null : `${formatLoadRequest(request)}: ${error}`;
 };
 
 /** The HTTP status codes that redirect a request: https://www.rfc-editor.org/rfc/rfc9110#name-redirection-3xx */
@@ -117,11 +117,11 @@ const REDIRECT_STATUSES = [301, 302, 303, 307, 308];
  * redirect or fail on it.
  */
 const checkLoadRedirects = (trials: readonly LoadTrial[], { hasUrl }: PlannedLoad): readonly Finding[] => {
-  const redirects = trials.flatMap(({ request, response }) =>
-    request.status === null && response.kind === 'response' && REDIRECT_STATUSES.includes(response.status)
-      ? [`${formatLoadRequest(request)}: status ${response.status}`]
-      : [],
-  );
+  const redirects: string[] = [];
+  for (const { request, response } of trials) {
+    if (request.status === null && response.kind === 'response' && REDIRECT_STATUSES.includes(response.status))
+      redirects.push(`${formatLoadRequest(request)}: status ${response.status}`);
+  }
   if (redirects.length === 0) return [];
   const message = `Stable answers requests in \`load\` with a redirect: ${redirects.join('; ')}. Redirects count as successes and are not followed, so the page behind them is not tested.`;
   const authAdvice = hasUrl ? '' : ' The API server does not forward `Authorization`, so use a cookie or `load-url`.';
@@ -139,23 +139,21 @@ export const checkLoadRequests = async (
     const message = 'A request has no port. There is no Service, and the containers do not declare a port.';
     return [createFinding('load-no-port', 'load', message, 'Set `port` next to `path`.')];
   }
+  const findings: Finding[] = [];
   const trials = await sendTrialRequestsToStable(input, target, load, cache);
-  const failures = trials.flatMap(describeTrialFailure);
-  const failureFinding = createFinding(
-    'load-fails-on-stable',
-    'load',
-    `Requests in \`load\` fail on stable: ${failures.join('; ')}.`,
-    'Ignore this if only the new version is expected to answer. Otherwise fix the request. If the API server cannot reach the pods, set `load-url`.',
-  );
-  const lateAnalysisFinding = createFinding(
-    'load-after-first-user',
-    'load',
-    'Traffic is split by pod count, so a canary pod gets users as soon as it is ready. `load` analyses it from then on, not before.',
-    'To analyse the canary before its first user, use a route that splits requests.',
-  );
-  return [
-    ...(failures.length === 0 ? [] : [withRollbackRisk(failureFinding, 'check')]),
-    ...checkLoadRedirects(trials, load),
-    ...(abilities.unit === 'pods' && target.service !== null ? [lateAnalysisFinding] : []),
-  ];
+  const failures = trials.map(describeTrialFailure).filter((failure) => failure !== null);
+  if (failures.length > 0) {
+    const message = `Requests in \`load\` fail on stable: ${failures.join('; ')}.`;
+    const advice =
+      'Ignore this if only the new version is expected to answer. Otherwise fix the request. If the API server cannot reach the pods, set `load-url`.';
+    findings.push(withRollbackRisk(createFinding('load-fails-on-stable', 'load', message, advice), 'check'));
+  }
+  findings.push(...checkLoadRedirects(trials, load));
+  if (abilities.unit === 'pods' && target.service !== null) {
+    const message =
+      'Traffic is split by pod count, so a canary pod gets users as soon as it is ready. `load` analyses it from then on, not before.';
+    const advice = 'To analyse the canary before its first user, use a route that splits requests.';
+    findings.push(createFinding('load-after-first-user', 'load', message, advice));
+  }
+  return findings;
 };

@@ -189,25 +189,25 @@ const listPolicyCopyPermissions = (
   kinds: readonly CopiedKind[],
   { target }: DiscoveredTarget,
   getPresence: PresenceLookup,
-): readonly Permission[] =>
-  kinds.flatMap((kind) => {
-    const presence = getPresence(COPIED_RESOURCE_KINDS[kind]);
-    if (presence === 'none' || (presence === 'some' && target !== null)) return [];
-    const isUnchecked = presence === 'unknown' && !SECURITY_POLICIES.includes(kind);
-    return listCopyPermissions([kind]).map((permission) =>
-      isUnchecked
-        ? {
-            ...permission,
-            verbs: [],
-            optional: permission.verbs,
-            why: `copy stable's ${COPIED_RESOURCE_KINDS[kind].kind} for the canary`,
-          }
-        : toConditionalPermission(
-            permission,
-            `if any ${COPIED_RESOURCE_KINDS[kind].kind} covers stable, to copy it for the canary`,
-          ),
-    );
-  });
+): readonly Permission[] => {
+  const permissions: Permission[] = [];
+  for (const kind of kinds) {
+    const type = COPIED_RESOURCE_KINDS[kind];
+    const presence = getPresence(type);
+    if (presence === 'none' || (presence === 'some' && target !== null)) continue;
+    const isOptional = presence === 'unknown' && !SECURITY_POLICIES.includes(kind);
+    for (const permission of listCopyPermissions([kind])) {
+      if (isOptional) {
+        const why = `copy stable's ${type.kind} for the canary`;
+        permissions.push({ ...permission, verbs: [], optional: permission.verbs, why });
+      } else {
+        const condition = `if any ${type.kind} covers stable, to copy it for the canary`;
+        permissions.push(toConditionalPermission(permission, condition));
+      }
+    }
+  }
+  return permissions;
+};
 
 const listExternalControllerPermissions = (
   { spec, controllers = [] }: PermissionDiscoveryInput,
@@ -293,23 +293,26 @@ export const discoverNeededPermissions = async (
   const { spec, routers, controllers = [] } = input;
   const request = buildWorkloadRequest(input);
   const kinds = spec.workload === undefined ? listKindsCopiedByDefault(request) : [];
-  const getPresence = await discoverKindPresence(input, [
+  const types: ResourceKind[] = [
     ...kinds.map((kind) => COPIED_RESOURCE_KINDS[kind]),
     ...AUTOSCALERS.map(({ type }) => type),
     ...controllers.map(({ kind }) => kind),
-    ...(findRouterForChoice(routers, spec.route) === null ? routers.flatMap((router) => router.kinds) : []),
-  ]);
+  ];
+  if (findRouterForChoice(routers, spec.route) === null) types.push(...routers.flatMap((router) => router.kinds));
+  const getPresence = await discoverKindPresence(input, types);
   const presentKinds = kinds.filter((kind) => getPresence(COPIED_RESOURCE_KINDS[kind]) === 'some');
   const discovered = await discoverTarget(input, withCopiedKinds(request, presentKinds, spec.surroundings.allow));
   const routeRbac = listPossibleRoutePermissions(input, discovered, getPresence);
-  const permissions = await withoutUnservedKinds(input, [
-    ...declaredPermissions,
-    ...routeRbac,
-    ...(discovered.target === null ? [] : listTargetPermissions(discovered.target)),
+  const permissions = [...declaredPermissions, ...routeRbac];
+  if (discovered.target !== null) permissions.push(...listTargetPermissions(discovered.target));
+  permissions.push(
     ...listPossibleAutoscalerPermissions(input, discovered, getPresence),
     ...listPolicyCopyPermissions(kinds, discovered, getPresence),
     ...listExternalControllerPermissions(input, getPresence),
     ...listMetricsProviderPermissions(input),
-  ]);
-  return { permissions, watchdog: buildWatchdogRbacYaml(input, discovered, routeRbac) };
+  );
+  return {
+    permissions: await withoutUnservedKinds(input, permissions),
+    watchdog: buildWatchdogRbacYaml(input, discovered, routeRbac),
+  };
 };

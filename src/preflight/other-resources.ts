@@ -1,4 +1,5 @@
 // Warns about objects in a manifest that are not released.
+
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { getManifestPodTemplate } from '../kube/objects/manifest.ts';
 import { createObjectRef } from '../kube/objects/objects.ts';
@@ -49,17 +50,13 @@ export const checkUnreleasedManifestObjects = async (
  * Reports changed configuration that the pods reference. A checksum in the pod template starts a release, but the new
  * pods still read the old content.
  */
-const buildStaleConfigFindings = (file: string, staleConfigs: readonly ObjectComparison[]): readonly Finding[] =>
-  staleConfigs.length === 0
-    ? []
-    : [
-        createFinding(
-          'manifest-stale-config',
-          file,
-          `${formatTruncatedList(staleConfigs.map(formatComparedObject))} in ${file} differs from the cluster. The pods read the old content, so the new content is neither analysed nor released.`,
-          'Use `apply` instead of `manifest`, which gives the canary its own copy of the new content (docs/guides/apply.md).',
-        ),
-      ];
+const buildStaleConfigFindings = (file: string, staleConfigs: readonly ObjectComparison[]): readonly Finding[] => {
+  if (staleConfigs.length === 0) return [];
+  const message = `${formatTruncatedList(staleConfigs.map(formatComparedObject))} in ${file} differs from the cluster. The pods read the old content, so the new content is neither analysed nor released.`;
+  const advice =
+    'Use `apply` instead of `manifest`, which gives the canary its own copy of the new content (docs/guides/apply.md).';
+  return [createFinding('manifest-stale-config', file, message, advice)];
+};
 
 const buildUnreleasedObjectFindings = (file: string, comparisons: readonly ObjectComparison[]): readonly Finding[] => {
   const listNamesByOutcome = (...outcomes: readonly ObjectComparison['outcome'][]): readonly string[] =>
@@ -67,12 +64,10 @@ const buildUnreleasedObjectFindings = (file: string, comparisons: readonly Objec
   const changedNames = listNamesByOutcome('differs', 'missing');
   const uncomparedNames = listNamesByOutcome('unknown');
   if (changedNames.length + uncomparedNames.length === 0) return [];
-  const parts = [
-    ...(changedNames.length === 0
-      ? []
-      : [`Different from the cluster and not applied: ${formatTruncatedList(changedNames)}.`]),
-    ...(uncomparedNames.length === 0 ? [] : [`Not compared: ${formatTruncatedList(uncomparedNames)}.`]),
-  ];
+  const parts: string[] = [];
+  if (changedNames.length > 0)
+    parts.push(`Different from the cluster and not applied: ${formatTruncatedList(changedNames)}.`);
+  if (uncomparedNames.length > 0) parts.push(`Not compared: ${formatTruncatedList(uncomparedNames)}.`);
   return [
     createFinding(
       changedNames.length > 0 ? 'manifest-unreleased-objects' : 'manifest-uncompared-objects',
@@ -92,12 +87,11 @@ export const checkChangedManifestObjects = async (
   namespace: string,
   manifest: Manifest | null,
   signal: AbortSignal,
-): Promise<readonly Finding[]> =>
-  manifest === null
-    ? []
-    : (await checkUnreleasedManifestObjects(cluster, namespace, manifest, signal)).filter(
-        ({ rule }) => rule !== 'manifest-uncompared-objects',
-      );
+): Promise<readonly Finding[]> => {
+  if (manifest === null) return [];
+  const findings = await checkUnreleasedManifestObjects(cluster, namespace, manifest, signal);
+  return findings.filter(({ rule }) => rule !== 'manifest-uncompared-objects');
+};
 
 const compareWithLiveObject = async (
   cluster: Cluster,

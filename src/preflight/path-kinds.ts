@@ -34,14 +34,19 @@ const toPathKind = ({ router, kind, word }: RouterKind, apiVersion: string): Tra
 export const selectServedPathKinds = (
   routers: readonly TrafficRouter[],
   servedVersions: readonly (readonly string[])[] | null,
-): readonly TrafficPathKind[] =>
-  routers.flatMap(listRouterKinds).flatMap((routerKind, index) => {
-    if (servedVersions === null) return [toPathKind(routerKind, routerKind.kind.apiVersion)];
+): readonly TrafficPathKind[] => {
+  const routerKinds = routers.flatMap(listRouterKinds);
+  if (servedVersions === null)
+    return routerKinds.map((routerKind) => toPathKind(routerKind, routerKind.kind.apiVersion));
+  const paths: TrafficPathKind[] = [];
+  for (const [index, routerKind] of routerKinds.entries()) {
     const kindVersions = servedVersions[index] ?? [];
     const supportedVersions = routerKind.kind.versions.map((version) => `${getApiGroup(routerKind.kind)}/${version}`);
     const apiVersion = supportedVersions.find((version) => kindVersions.includes(version)) ?? kindVersions[0];
-    return apiVersion === undefined ? [] : [toPathKind(routerKind, apiVersion)];
-  });
+    if (apiVersion !== undefined) paths.push(toPathKind(routerKind, apiVersion));
+  }
+  return paths;
+};
 
 /** Discovers all route kinds in one call, so that only the kinds that the cluster serves are listed later. */
 export const discoverPathKinds = async (

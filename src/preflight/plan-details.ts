@@ -4,6 +4,7 @@ import {
   createObjectRef,
   DEPLOYMENT,
   formatObjectRef,
+  type ObjectRef,
   SERVICE,
   toCacheKey,
   type WriteRequest,
@@ -117,14 +118,11 @@ const listCleanupDeletions = (
   { target, watchdog: watchdogSpec }: Plan,
   watchdog: Watchdog | null,
 ): readonly ObjectChange[] => {
-  const refs = [
-    ...(getWorkloadKind(target).canary === 'created'
-      ? [createObjectRef(DEPLOYMENT, target.namespace, target.canaryDeployment)]
-      : []),
-    ...(target.canaryService === null ? [] : [createObjectRef(SERVICE, target.namespace, target.canaryService)]),
-    ...listRouterCreatedRefs(target),
-    ...target.companions.map(({ ref }) => ref),
-    ...(watchdogSpec === null || watchdog === null ? [] : [watchdog.ref(target)]),
-  ];
+  const { namespace, canaryDeployment, canaryService, companions } = target;
+  const refs: ObjectRef[] = [];
+  if (getWorkloadKind(target).canary === 'created') refs.push(createObjectRef(DEPLOYMENT, namespace, canaryDeployment));
+  if (canaryService !== null) refs.push(createObjectRef(SERVICE, namespace, canaryService));
+  refs.push(...listRouterCreatedRefs(target), ...companions.map(({ ref }) => ref));
+  if (watchdogSpec !== null && watchdog !== null) refs.push(watchdog.ref(target));
   return refs.map((ref) => ({ object: formatObjectRef(ref), action: 'delete', fields: [] }));
 };

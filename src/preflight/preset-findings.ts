@@ -118,14 +118,10 @@ export const buildNoLatencyFinding = (
       ? 'the preset has no histogram'
       : `the metrics provider has no \`${getSelectorMetricName(histogram)}\` series for stable`;
   const message = `The \`${name}\` preset analyses error rate but not latency: ${reason}`;
-  return spec.bound === null
-    ? createFinding('preset-no-latency', formatMetricLocation(spec), `${message}.`, advice, { severity: 'warning' })
-    : createFinding(
-        'preset-no-latency',
-        formatMetricLocation(spec),
-        `${message}. \`bound\` requires a latency histogram.`,
-        advice,
-      );
+  const where = formatMetricLocation(spec);
+  if (spec.bound === null)
+    return createFinding('preset-no-latency', where, `${message}.`, advice, { severity: 'warning' });
+  return createFinding('preset-no-latency', where, `${message}. \`bound\` requires a latency histogram.`, advice);
 };
 
 export const rejectUnusablePreset = (
@@ -168,22 +164,19 @@ const getInseparablePresetAdvice = ({ kind, blended, advice }: Preset): string =
 const formatCodeList = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');
 
 export const rejectAutoPreset = (spec: PresetSpec, misses: readonly PresetMiss[]): PresetResolution => {
-  const counters = misses.flatMap((miss) => (miss.kind === 'empty' ? miss.counters : []));
-  const [noStatusReason] = misses.flatMap((miss) => (miss.kind === 'empty' ? miss.noStatusReasons : []));
-  const inseparableMisses = misses.flatMap((miss) => (miss.kind === 'blended' ? [miss] : []));
-  const inseparableNotes = [...new Set(inseparableMisses.map(({ why }) => why))].map(
-    (why) =>
-      `${formatCodeList(inseparableMisses.filter((miss) => miss.why === why).map(({ preset }) => preset.name))}: ${why}`,
+  const emptyMisses = misses.filter((miss) => miss.kind === 'empty');
+  const counters = emptyMisses.flatMap((miss) => miss.counters);
+  const [noStatusReason] = emptyMisses.flatMap((miss) => miss.noStatusReasons);
+  const inseparableMisses = misses.filter((miss) => miss.kind === 'blended');
+  const inseparableNotes = [...Map.groupBy(inseparableMisses, ({ why }) => why)].map(
+    ([why, sameReasonMisses]) => `${formatCodeList(sameReasonMisses.map(({ preset }) => preset.name))}: ${why}`,
   );
-  const message = [
-    '`preset: auto` found no usable request metrics for stable',
-    ...(noStatusReason === undefined ? [] : [`request counts exist, but without a usable status: ${noStatusReason}`]),
-    ...(inseparableNotes.length === 0
-      ? []
-      : [`these presets cannot distinguish the versions here: ${inseparableNotes.join('; ')}`]),
-  ]
-    .map(toSentence)
-    .join(' ');
+  const clauses = ['`preset: auto` found no usable request metrics for stable'];
+  if (noStatusReason !== undefined)
+    clauses.push(`request counts exist, but without a usable status: ${noStatusReason}`);
+  if (inseparableNotes.length > 0)
+    clauses.push(`these presets cannot distinguish the versions here: ${inseparableNotes.join('; ')}`);
+  const message = clauses.map(toSentence).join(' ');
   const names = counters.length === 0 ? '' : ` Looked for ${formatCodeList([...new Set(counters)])}.`;
   const advice = `Check that stable receives traffic and is scraped, and that its series have \`namespace\` and \`pod\` labels. Otherwise, define a metric with your own \`requests\` and \`failures\`.${names}`;
   if (noStatusReason !== undefined) return rejectPreset('preset-no-status', spec, message, advice);

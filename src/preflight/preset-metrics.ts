@@ -84,16 +84,17 @@ export const buildLatencyMetric = (
  * because their only special character is the dot.
  */
 const expandRoutePlaceholders = (selector: string, { routes, namespace }: Target): string => {
+  let expandedSelector = selector;
   const namespaces = [...new Set(routes.map((route) => route.namespace))].join('|');
-  const namespacedSelector = [namespace, ''].includes(namespaces)
-    ? selector
-    : selector.replace(ROUTE_NAMESPACE_PLACEHOLDER, namespaces.includes('|') ? `(${namespaces})` : namespaces);
-  return routes.length < 2
-    ? namespacedSelector
-    : namespacedSelector.replaceAll(
-        '{{route}}',
-        routes.map(({ name }) => name.replace(/[^A-Za-z0-9-]/g, '.')).join('|'),
-      );
+  if (namespaces !== namespace && namespaces !== '') {
+    const namespacePattern = namespaces.includes('|') ? `(${namespaces})` : namespaces;
+    expandedSelector = expandedSelector.replace(ROUTE_NAMESPACE_PLACEHOLDER, namespacePattern);
+  }
+  if (routes.length > 1) {
+    const namePattern = routes.map(({ name }) => name.replace(/[^A-Za-z0-9-]/g, '.')).join('|');
+    expandedSelector = expandedSelector.replaceAll('{{route}}', namePattern);
+  }
+  return expandedSelector;
 };
 
 const ROUTE_NAMESPACE_PLACEHOLDER = /\{\{namespace\}\}(?=[^{]*\{\{route\}\})/g;

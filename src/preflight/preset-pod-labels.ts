@@ -40,25 +40,25 @@ export const listAlternativePodLabels = (presets: readonly Preset[]): readonly A
   const names = [
     ...new Set(presets.flatMap(listStandardLabelVariants).map(({ requests }) => getSelectorMetricName(requests))),
   ];
-  return names.length === 0
-    ? []
-    : ALTERNATIVE_POD_MATCHERS.map((pods) => ({
-        pods,
-        anyCounterSelector: `{__name__=~"${names.join('|')}", ${pods}}`,
-      }));
+  if (names.length === 0) return [];
+  return ALTERNATIVE_POD_MATCHERS.map((pods) => ({
+    pods,
+    anyCounterSelector: `{__name__=~"${names.join('|')}", ${pods}}`,
+  }));
 };
 
 /** Returns the pod-based presets, with the standard pod labels replaced by these alternative ones. */
 export const withAlternativePodLabels = (
   presets: readonly Preset[],
   { pods }: AlternativePodLabels,
-): readonly Preset[] =>
-  presets.flatMap((preset) => {
-    const variants = listStandardLabelVariants(preset).map(({ requests, failures, histogram, ...rest }) => ({
-      ...rest,
-      requests: requests.replace(STANDARD_POD_MATCHERS, pods),
-      failures: failures.replace(STANDARD_POD_MATCHERS, pods),
-      histogram: histogram?.replace(STANDARD_POD_MATCHERS, pods) ?? null,
-    }));
-    return variants.length === 0 ? [] : [{ ...preset, variants }];
+): readonly Preset[] => {
+  const relabelVariant = ({ requests, failures, histogram, ...rest }: PresetVariant): PresetVariant => ({
+    ...rest,
+    requests: requests.replace(STANDARD_POD_MATCHERS, pods),
+    failures: failures.replace(STANDARD_POD_MATCHERS, pods),
+    histogram: histogram?.replace(STANDARD_POD_MATCHERS, pods) ?? null,
   });
+  return presets
+    .map((preset) => ({ ...preset, variants: listStandardLabelVariants(preset).map(relabelVariant) }))
+    .filter(({ variants }) => variants.length > 0);
+};

@@ -56,9 +56,9 @@ const selectCountedProbes = (
   routes: readonly string[],
 ): readonly CountedProbe[] => {
   if (areRouteLabelsPaths(routeLabels))
-    return podProbes.flatMap(({ path, everyMs, isStartup }) =>
-      !isProbeRoute(path) && routes.includes(path) ? [{ route: path, everyMs, isStartup }] : [],
-    );
+    return podProbes
+      .filter(({ path }) => !isProbeRoute(path) && routes.includes(path))
+      .map(({ path, everyMs, isStartup }) => ({ route: path, everyMs, isStartup }));
   return routes.some(isProbeRoute)
     ? []
     : podProbes.map(({ everyMs, isStartup }) => ({ route: null, everyMs, isStartup }));
@@ -112,19 +112,14 @@ export const withStableBaseline = (
   bounds: readonly (number | null)[],
 ): EvidenceSpec => {
   if (metric.signals === undefined || history === null) return metric;
-  const baseline = bounds.flatMap((bound) => {
-    const ticks = listPodIntervals(history, bound);
-    const end = ticks.reduce((newest, { to }) => Math.max(newest, to), 0);
-    const [overallTotals, recentTotals] = [
-      sumRequestCounts(ticks),
-      sumRequestCounts(ticks.filter(({ to }) => to > end - RECENT_WINDOW_MS)),
-    ];
-    return overallTotals.requests === 0
-      ? []
-      : Math.max(
-          overallTotals.failures / overallTotals.requests,
-          recentTotals.failures / Math.max(1, recentTotals.requests),
-        );
-  });
+  const baseline: number[] = [];
+  for (const bound of bounds) {
+    const intervals = listPodIntervals(history, bound);
+    const overall = sumRequestCounts(intervals);
+    if (overall.requests === 0) continue;
+    const end = intervals.reduce((newest, { to }) => Math.max(newest, to), 0);
+    const recent = sumRequestCounts(intervals.filter(({ to }) => to > end - RECENT_WINDOW_MS));
+    baseline.push(Math.max(overall.failures / overall.requests, recent.failures / Math.max(1, recent.requests)));
+  }
   return { ...metric, signals: { ...metric.signals, baseline } };
 };

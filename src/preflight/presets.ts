@@ -5,6 +5,7 @@ import { findPlaceholders } from '../model/placeholders.ts';
 import type { Target } from '../model/plan.ts';
 import type { ConfiguredMetric, MetricSpec, PresetSpec } from '../model/spec.ts';
 import type { Preset, PresetVariant } from '../ports/preset.ts';
+import { ok, problem, type Result } from '../util/units.ts';
 import { discoverAppCounters, type SeriesBrowser } from './app-counters.ts';
 import {
   AUTO_PRESET,
@@ -26,11 +27,11 @@ import { buildErrorRateMetric, buildLatencyMetric } from './preset-metrics.ts';
 import { listAlternativePodLabels, withAlternativePodLabels } from './preset-pod-labels.ts';
 
 /**
- * Returns whether the metrics provider has data for stable. A `metric-not-found` finding means no. A finding that
- * `allow` accepts means that the data would not show failures. Any other finding means that the query failed or the
- * data is unusable.
+ * Returns whether the metrics provider has data for stable, or the error finding of its check. A `metric-not-found`
+ * finding also means that there is no data. A finding that `allow` accepts means that the data would not show failures.
+ * Any other finding means that the query failed or the data is unusable.
  */
-export type MetricProbe = (metric: MetricSpec) => Promise<boolean | Finding>;
+export type MetricProbe = (metric: MetricSpec) => Promise<Result<boolean, Finding>>;
 
 /**
  * Resolves each `preset` to counter and latency metrics that have data for stable. `auto` takes the first preset that
@@ -49,11 +50,8 @@ export const resolvePresets = async (
   const findings: Finding[] = [];
   const probeForData: MetricProbe = async (metric) => {
     const probeResult = await probe(metric);
-    return typeof probeResult === 'object' &&
-      probeResult.code === 'metric-not-found' &&
-      !isMissingStatusFinding(probeResult)
-      ? false
-      : probeResult;
+    if (probeResult.ok || isMissingStatusFinding(probeResult.problem)) return probeResult;
+    return probeResult.problem.code === 'metric-not-found' ? ok(false) : probeResult;
   };
   for (const spec of configuredMetrics) {
     if (spec.kind !== 'preset') {
@@ -82,10 +80,11 @@ const resolvePreset = async (
   const isAuto = spec.preset === AUTO_PRESET;
   const candidates = isAuto ? presets : presets.filter(({ name }) => name === spec.preset);
   const standardResult = await resolveFirstPresetWithData(spec, candidates, target, probe, browse);
-  if (!Array.isArray(standardResult)) return standardResult;
+  if (standardResult.ok) return standardResult.value;
   for (const labels of listAlternativePodLabels(candidates)) {
     const selectors = { requests: labels.anyCounterSelector, failures: labels.anyCounterSelector };
-    if ((await probe(buildErrorRateMetric(spec, spec.name, selectors, target))) !== true) continue;
+    const probeResult = await probe(buildErrorRateMetric(spec, spec.name, selectors, target));
+    if (!probeResult.ok || !probeResult.value) continue;
     const alternativeResult = await resolveFirstPresetWithData(
       spec,
       withAlternativePodLabels(candidates, labels),
@@ -93,10 +92,12 @@ const resolvePreset = async (
       probe,
       browse,
     );
-    if (!Array.isArray(alternativeResult)) return alternativeResult;
+    if (alternativeResult.ok) return alternativeResult.value;
   }
-  if (!isAuto) return rejectUnusablePreset(spec, presets, standardResult[0] ?? null);
-  return (await resolveFromAppCounters(spec, target, probe, browse)) ?? rejectAutoPreset(spec, standardResult);
+  const misses = standardResult.problem;
+  if (!isAuto) return rejectUnusablePreset(spec, presets, misses[0] ?? null);
+  const appResolution = await resolveFromAppCounters(spec, target, probe, browse);
+  return appResolution ?? rejectAutoPreset(spec, misses);
 };
 
 /**
@@ -116,22 +117,25 @@ const resolveFromAppCounters = async (
   return buildPresetMetrics(spec, { preset, variant }, target, probe, buildAppCounterSelectedFinding(spec, variant));
 };
 
-/** Returns the metrics of the first preset that has data, or else the reason why each preset is unusable. */
+/**
+ * Resolves the first preset that has data, or stops at the first query that fails. Otherwise the problem lists why each
+ * preset is unusable.
+ */
 const resolveFirstPresetWithData = async (
   spec: PresetSpec,
   candidates: readonly Preset[],
   target: Target,
   probe: MetricProbe,
   browse: SeriesBrowser,
-): Promise<PresetResolution | PresetMiss[]> => {
+): Promise<Result<PresetResolution, readonly PresetMiss[]>> => {
   const misses: PresetMiss[] = [];
   for (const preset of candidates) {
     const outcome = await findPresetVariantWithData(spec, preset, target, probe);
-    if (outcome.kind === 'unasked') return { metrics: [], findings: [outcome.finding], isUnreachable: true };
-    if (outcome.kind === 'found') return buildMetricsWithAppHistogram(spec, outcome, target, probe, browse);
+    if (outcome.kind === 'unasked') return ok({ metrics: [], findings: [outcome.finding], isUnreachable: true });
+    if (outcome.kind === 'found') return ok(await buildMetricsWithAppHistogram(spec, outcome, target, probe, browse));
     misses.push(outcome);
   }
-  return misses;
+  return problem(misses);
 };
 
 interface PresetMatch {
@@ -156,20 +160,21 @@ const findPresetVariantWithData = async (
   const noStatusReasons: string[] = [];
   for (const variant of variants) {
     const probeResult = await probe(buildErrorRateMetric(spec, spec.name, variant, target));
-    if (typeof probeResult === 'object' && !isMissingStatusFinding(probeResult))
-      return { kind: 'unasked', finding: probeResult };
-    if (typeof probeResult === 'object') noStatusReasons.push(probeResult.message.replace(/\.$/, ''));
-    else if (probeResult) return { kind: 'found', preset, variant };
+    if (probeResult.ok) {
+      if (probeResult.value) return { kind: 'found', preset, variant };
+      continue;
+    }
+    if (!isMissingStatusFinding(probeResult.problem)) return { kind: 'unasked', finding: probeResult.problem };
+    noStatusReasons.push(probeResult.problem.message.replace(/\.$/, ''));
   }
   const { blended } = preset;
   const counters = [...new Set(variants.map(({ requests }) => getSelectorMetricName(requests)))];
   if (blended === null) return { kind: 'empty', preset, counters, noStatusReasons };
   const selectors = { requests: blended.requests, failures: blended.requests };
   const probeResult = await probe(buildErrorRateMetric(spec, spec.name, selectors, target));
-  if (typeof probeResult === 'object') return { kind: 'unasked', finding: probeResult };
-  return probeResult
-    ? { kind: 'blended', preset, why: blended.why }
-    : { kind: 'empty', preset, counters, noStatusReasons };
+  if (!probeResult.ok) return { kind: 'unasked', finding: probeResult.problem };
+  if (probeResult.value) return { kind: 'blended', preset, why: blended.why };
+  return { kind: 'empty', preset, counters, noStatusReasons };
 };
 
 /**
@@ -217,15 +222,13 @@ const buildPresetMetrics = async (
   // A metric without its own `name` is named after the preset.
   const name = spec.name === AUTO_PRESET ? preset.name : spec.name;
   const latency = buildLatencyMetric(spec, `${name}: latency`, variant, target);
-  const probeResult = latency === null ? false : await probe(latency);
-  if (typeof probeResult === 'object') return { metrics: [], findings: [probeResult], isUnreachable: true };
-  const notes = [
-    ...(spec.preset === AUTO_PRESET ? [selectionFinding] : []),
-    ...(detectRouteProtocols(target) === 'both' && variant.calls !== 'any'
-      ? [buildOneProtocolFinding(spec, preset, variant.calls)]
-      : []),
-  ];
-  if (latency !== null && probeResult) {
+  const probeResult = latency === null ? ok(false) : await probe(latency);
+  if (!probeResult.ok) return { metrics: [], findings: [probeResult.problem], isUnreachable: true };
+  const notes: Finding[] = [];
+  if (spec.preset === AUTO_PRESET) notes.push(selectionFinding);
+  if (detectRouteProtocols(target) === 'both' && variant.calls !== 'any')
+    notes.push(buildOneProtocolFinding(spec, preset, variant.calls));
+  if (latency !== null && probeResult.value) {
     const metrics = [buildErrorRateMetric(spec, `${name}: failures`, variant, target), latency];
     return { metrics, findings: notes, isUnreachable: false };
   }

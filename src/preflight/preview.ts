@@ -1,4 +1,5 @@
 // Validates `preview`, `match`, `mirror` and `sticky` against the router.
+
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { getCachedObject, type ObjectCache } from '../kube/objects/objects.ts';
 import { describeCohort, SHELL_SAFE_ADDRESS_PATTERN } from '../model/cohort-text.ts';
@@ -78,17 +79,16 @@ export const withPreviewAndMirror = (
 export const withPreviewAddress = (target: Target, router: TrafficRouter, cache: ObjectCache): Target => {
   const { preview, service, routes } = target;
   if (preview === undefined || service === null) return target;
-  const [address] = routes.flatMap((ref) => {
+  for (const ref of routes) {
     const object = getCachedObject(cache, ref);
     const routeAddress = object === null ? null : (router.preview?.address(object, service) ?? null);
+    if (routeAddress === null) continue;
     // If the route's path is a pattern, the host alone is used as the address.
-    return routeAddress === null
-      ? []
-      : [routeAddress, routeAddress.split('/')[0] ?? ''].filter((candidate) =>
-          SHELL_SAFE_ADDRESS_PATTERN.test(candidate),
-        );
-  });
-  return address === undefined ? target : { ...target, preview: { ...preview, address } };
+    const host = routeAddress.split('/')[0] ?? '';
+    const address = [routeAddress, host].find((candidate) => SHELL_SAFE_ADDRESS_PATTERN.test(candidate));
+    if (address !== undefined) return { ...target, preview: { ...preview, address } };
+  }
+  return target;
 };
 
 /** Enables traffic mirroring to the canary, or reports that the router does not support it. */

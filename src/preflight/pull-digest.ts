@@ -1,5 +1,6 @@
 // Resolves an image's digest by having a kubelet pull it. The node uses stable's pull credentials, so the runner needs
 // no access to the registry.
+
 import { asBuiltInKind } from '../kube/objects/built-in.ts';
 import { ANNOTATION_PREFIX, computeShortHash, truncateNameWithHash } from '../kube/objects/fencing-tokens.ts';
 import { findRegistryDigest } from '../kube/objects/image-id.ts';
@@ -208,9 +209,8 @@ export const resolveDigestByPulling = async (
     };
     const spec = buildPullPodSpec(context, container, image);
     const pod = await createKubeObject(context, createObjectRef(POD, namespace, name), metadata, { spec });
-    return pod.kind === 'ok'
-      ? await waitForPulledDigest(context, name, `${PULL_POD_LABEL}=${hash}`)
-      : problem(toSanitizedLine(pod.message));
+    if (pod.kind !== 'ok') return problem(toSanitizedLine(pod.message));
+    return await waitForPulledDigest(context, name, `${PULL_POD_LABEL}=${hash}`);
   } finally {
     await deletePullPod(context, name, owner.value.metadata.uid);
   }

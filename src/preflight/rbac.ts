@@ -18,6 +18,7 @@ import type { AccessReviewRequest, Cluster } from '../ports/cluster.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import { findClosestName } from '../util/name-suggestions.ts';
 import { asRecord, asString } from '../util/shape.ts';
+import { ok, problem, type Result } from '../util/units.ts';
 import type { RouteSelection } from './find-route.ts';
 import {
   listAutoscalerPermissions,
@@ -57,22 +58,23 @@ export const checkRbacPermissions = async (
   }));
   const tiers = splitPermissionsIntoTiers(namespacedPermissions);
   const requiredResult = await findDeniedPermissions(cluster, tiers.required, namespace, signal);
-  if (!('denied' in requiredResult)) return [requiredResult.problem];
-  if (requiredResult.denied.length === 0 && !isDenied) return [];
+  if (!requiredResult.ok) return [requiredResult.problem];
+  const deniedRequired = requiredResult.value;
+  if (deniedRequired.length === 0 && !isDenied) return [];
   const conditionalResult = await findDeniedPermissions(cluster, tiers.conditional, namespace, signal);
-  if (!('denied' in conditionalResult)) return [conditionalResult.problem];
-  const reportedPermissions = requiredResult.denied.length === 0 ? conditionalResult.denied : requiredResult.denied;
+  if (!conditionalResult.ok) return [conditionalResult.problem];
+  const deniedConditional = conditionalResult.value;
+  const reportedPermissions = deniedRequired.length === 0 ? deniedConditional : deniedRequired;
   if (reportedPermissions.length === 0) return [];
   const user = await readAuthenticatedUser(cluster, signal);
   if (user === ANONYMOUS_USER) return [buildAnonymousUserFinding(cluster)];
   const countVerbsInNamespace = (namespaceName: string, permissionList: readonly Permission[]): number =>
     countVerbs(permissionList.filter((permission) => permission.namespace === namespaceName));
-  const fullyDeniedNamespaces = groupPermissionsByNamespace(requiredResult.denied, namespace)
+  const fullyDeniedNamespaces = groupPermissionsByNamespace(deniedRequired, namespace)
     .map(([namespaceName]) => namespaceName)
     .filter(
       (namespaceName) =>
-        countVerbsInNamespace(namespaceName, requiredResult.denied) ===
-        countVerbsInNamespace(namespaceName, tiers.required),
+        countVerbsInNamespace(namespaceName, deniedRequired) === countVerbsInNamespace(namespaceName, tiers.required),
     );
   const namespaceFindings = await Promise.all(
     fullyDeniedNamespaces.map((namespaceName) => checkWrongNamespace(cluster, namespaceName, user, signal)),
@@ -81,27 +83,26 @@ export const checkRbacPermissions = async (
     (namespaceFindings[fullyDeniedNamespaces.indexOf(permission.namespace)] ?? null) === null;
   // Credentials with no permissions in a namespace also lack the optional ones.
   const permissionsToGrant = [
-    ...requiredResult.denied,
-    ...conditionalResult.denied.map((permission) => ({
+    ...deniedRequired,
+    ...deniedConditional.map((permission) => ({
       ...toConditionalPermission(permission, permission.why),
       namespace: permission.namespace,
     })),
     ...namespacedPermissions.filter((permission) => fullyDeniedNamespaces.includes(permission.namespace)),
   ];
-  const roleFindings = reportedPermissions.some(hasValidNamespace)
-    ? [
-        buildMissingRbacFinding(
-          reportedPermissions.filter(hasValidNamespace),
-          permissionsToGrant.filter(hasValidNamespace),
-          namespace,
-          user,
-        ),
-      ]
-    : [];
   const wrongNamespaceFindings = namespaceFindings.filter((namespaceFinding) => namespaceFinding !== null);
+  const missingPermissions = reportedPermissions.filter(hasValidNamespace);
+  if (missingPermissions.length === 0) return wrongNamespaceFindings;
+  const roleFinding = buildMissingRbacFinding(
+    missingPermissions,
+    permissionsToGrant.filter(hasValidNamespace),
+    namespace,
+    user,
+  );
+  // The finding about the Deployment's namespace comes first, because the first error determines the reason code.
   return hasValidNamespace({ namespace })
-    ? [...roleFindings, ...wrongNamespaceFindings]
-    : [...wrongNamespaceFindings, ...roleFindings];
+    ? [roleFinding, ...wrongNamespaceFindings]
+    : [...wrongNamespaceFindings, roleFinding];
 };
 
 const countVerbs = (denied: readonly Permission[]): number => denied.reduce((sum, { verbs }) => sum + verbs.length, 0);
@@ -112,7 +113,7 @@ export const findDeniedPermissions = async (
   permissions: readonly Permission[],
   namespace: string,
   signal: AbortSignal,
-): Promise<{ readonly denied: readonly DeniedPermission[] } | { readonly problem: Finding }> => {
+): Promise<Result<readonly DeniedPermission[], Finding>> => {
   const accessReviews = permissions.flatMap((permission) =>
     permission.verbs.map((verb): AccessReviewRequest & { readonly permission: Permission } => ({
       permission,
@@ -125,20 +126,21 @@ export const findDeniedPermissions = async (
   );
   const response = await cluster.can(accessReviews, signal);
   if (response.kind !== 'ok') {
-    const problem = toApiErrorFinding(response, 'SelfSubjectAccessReview', cluster.server);
+    const apiFinding = toApiErrorFinding(response, 'SelfSubjectAccessReview', cluster.server);
     // Every Kubernetes API server serves SelfSubjectAccessReview, so a 404 means that the server address is wrong.
     const advice = `No Kubernetes API server was found at ${cluster.server}. Check \`server\` in the kubeconfig, including its path.`;
-    return { problem: response.kind === 'missing' ? { ...problem, advice } : problem };
+    return problem(response.kind === 'missing' ? { ...apiFinding, advice } : apiFinding);
   }
   const deniedReviews = accessReviews.filter((_, index) => response.value[index] !== true);
-  const denied = permissions.flatMap((permission): readonly DeniedPermission[] => {
+  const denied: DeniedPermission[] = [];
+  for (const permission of permissions) {
     const verbs = deniedReviews
       .filter((accessReview) => accessReview.permission === permission)
       .map(({ verb }) => verb);
     const { optional: _optional, ...requiredPart } = permission;
-    return verbs.length === 0 ? [] : [{ ...requiredPart, verbs, namespace: permission.namespace ?? namespace }];
-  });
-  return { denied };
+    if (verbs.length > 0) denied.push({ ...requiredPart, verbs, namespace: permission.namespace ?? namespace });
+  }
+  return ok(denied);
 };
 
 const buildAnonymousUserFinding = ({ server }: Cluster): Finding =>
@@ -232,16 +234,16 @@ export const checkAutoscalerRbac = async (
 ): Promise<readonly Finding[]> => {
   const { namespace, deployment } = target;
   const result = await findDeniedPermissions(cluster, listAutoscalerPermissions(target), namespace, signal);
-  if (!('denied' in result)) return [result.problem];
-  const [first] = result.denied;
+  if (!result.ok) return [result.problem];
+  const [first] = result.value;
   if (first === undefined) return [];
-  const names = result.denied.map(({ verbs, resource }) => `${resource}: ${verbs.join(', ')}`).join('; ');
+  const names = result.value.map(({ verbs, resource }) => `${resource}: ${verbs.join(', ')}`).join('; ');
   return [
     createFinding(
       'rbac-autoscaler',
       first.resource,
       `Deployment ${namespace}/${deployment} has an autoscaler, which could scale stable down during the rollout. Missing RBAC permissions in namespace ${namespace} on ${names}.`,
-      `${APPLY_ROLE_ADVICE}\n${formatRoleAndBindingYaml(result.denied, namespace, await readAuthenticatedUser(cluster, signal))}`,
+      `${APPLY_ROLE_ADVICE}\n${formatRoleAndBindingYaml(result.value, namespace, await readAuthenticatedUser(cluster, signal))}`,
     ),
   ];
 };
@@ -253,10 +255,9 @@ export const checkTargetRbac = async (
   permissions: readonly Permission[],
   { router, words }: Pick<RouteSelection, 'router' | 'words'>,
 ): Promise<{ readonly findings: readonly Finding[]; readonly needed: readonly Permission[] }> => {
-  const routeRbac = [
-    ...(spec.route === null ? listRoutePermissions(router, words, true) : []),
-    ...listPreviewPermissions(spec, router, words),
-  ];
+  const routeRbac: Permission[] = [];
+  if (spec.route === null) routeRbac.push(...listRoutePermissions(router, words, true));
+  routeRbac.push(...listPreviewPermissions(spec, router, words));
   const neededPermissions = [...permissions, ...routeRbac, ...listTargetPermissions(target)];
   const findingLists = await Promise.all([
     routeRbac.length === 0 ? [] : checkRbacPermissions(cluster, routeRbac, namespace, signal),

@@ -30,12 +30,13 @@ export const withCompleteRoleAdvice = async (
   input: PermissionDiscoveryInput,
   findings: readonly Finding[],
   declaredPermissions: readonly Permission[],
-): Promise<readonly Finding[]> =>
-  selectErrors(findings).some(
+): Promise<readonly Finding[]> => {
+  const mayBeCausedByRbac = selectErrors(findings).some(
     (finding) => hasRoleAdvice(finding) || isRouteListForbidden(finding) || isCopiedPolicyFinding(finding),
-  )
-    ? withMergedRoleAdvice(input, findings, await discoverNeededPermissions(input, declaredPermissions))
-    : findings;
+  );
+  if (!mayBeCausedByRbac) return findings;
+  return withMergedRoleAdvice(input, findings, await discoverNeededPermissions(input, declaredPermissions));
+};
 
 /**
  * Replaces the Roles that individual checks printed with one complete set. The first error stays first, because it

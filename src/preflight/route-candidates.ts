@@ -63,12 +63,13 @@ const listRouteObjects = async (
     uniqueRefs.map(async (ref) => ({ ref, answer: await cluster.list(ref, signal) })),
   );
   const objects = new Map<string, readonly KubeObject[]>();
+  const unlisted: ListRef[] = [];
   for (const { ref, answer } of responses) {
     if (answer.kind === 'ok') objects.set(toCacheKey(ref), answer.value);
-    else if (answer.kind !== 'missing' && answer.kind !== 'forbidden')
+    else if (answer.kind === 'forbidden') unlisted.push(ref);
+    else if (answer.kind !== 'missing')
       return problem(toApiErrorFinding(answer, `${ref.plural} in ${ref.namespace}`, cluster.server));
   }
-  const unlisted = responses.flatMap(({ ref, answer }) => (answer.kind === 'forbidden' ? [ref] : []));
   return ok({ objects, unlisted });
 };
 
@@ -101,10 +102,11 @@ export const listRouteCandidates = async (
   const types = kinds.map(({ kind }) => kind);
   const servedKinds = await discoverServedKinds(cluster, types, signal);
   if (!servedKinds.ok) return servedKinds;
-  const lists = kinds.flatMap(({ router }, index) => {
+  const lists: { router: TrafficRouter; type: ResourceKind; ref: ListRef }[] = [];
+  for (const [index, { router }] of kinds.entries()) {
     const type = servedKinds.value[index] ?? null;
-    return type === null ? [] : [{ router, type, ref: createListRef(type, service.namespace) }];
-  });
+    if (type !== null) lists.push({ router, type, ref: createListRef(type, service.namespace) });
+  }
   const refs = lists.map(({ ref }) => ref);
   const listResult = await listRouteObjects(cluster, refs, signal);
   if (!listResult.ok) return listResult;

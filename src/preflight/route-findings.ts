@@ -13,10 +13,11 @@ import { describeUnsupportedApiVersions, findUnsupportedRouteKinds, MAX_NAMED_RO
 /**
  * Adds advice on skipping discovery. The failing kind may be unused, such as a CRD whose conversion webhook is gone.
  */
-export const withSkipDiscoveryAdvice = (discoveryFinding: Finding): Finding => ({
-  ...discoveryFinding,
-  advice: [discoveryFinding.advice ?? [], 'To skip discovery of other kinds, set `route: KIND/NAME`.'].flat().join(' '),
-});
+export const withSkipDiscoveryAdvice = (discoveryFinding: Finding): Finding => {
+  const { advice } = discoveryFinding;
+  const skipAdvice = 'To skip discovery of other kinds, set `route: KIND/NAME`.';
+  return { ...discoveryFinding, advice: advice === null ? skipAdvice : `${advice} ${skipAdvice}` };
+};
 
 export const buildUnlistedKindsFinding = (unlisted: string): Finding =>
   createFinding('route-kinds-unlisted', 'route', unlisted, 'Set `route: KIND/NAME` to skip route discovery.');
@@ -123,31 +124,25 @@ export const buildNoRouteFinding = async (
       `List the routes to split:\nroute: |\n${otherNamespaceRoutes.map((line) => `  ${line}`).join('\n')}`,
     );
   }
+  const clauses = [`No route points to Service ${service.name}.`];
+  if (unlisted !== null) clauses.push(unlisted);
+  clauses.push(...describeSkippedRoutes(passedOver), ...versionNotes);
   const workarounds = [...new Set(listUnsupportedControllerHints(passedOver).map(({ wayOut }) => wayOut))];
-  const namespaceAdvice = 'For an HTTPRoute or VirtualService in another namespace, use `KIND/NAMESPACE/NAME`.';
-  const generalAdvice = [
-    ...(workarounds.length === 0 ? ['Set `route: KIND/NAME`.', namespaceAdvice] : []),
-    REPLICAS_ROUTE_ADVICE,
-  ];
-  const clauses = [
-    `No route points to Service ${service.name}.`,
-    ...(unlisted === null ? [] : [unlisted]),
-    ...describeSkippedRoutes(passedOver),
-    ...versionNotes,
-    ...unsupportedRoutes.map(({ evidence, route }) => `${evidence}, but ${route.why}`),
-  ];
-  const advice = [
-    ...workarounds,
-    ...generalAdvice,
-    ...unsupportedRoutes.map(({ route }) => `${route.name}: ${route.wayOut}`),
-  ]
-    .map(toSentence)
-    .join(' ');
+  if (workarounds.length === 0)
+    workarounds.push(
+      'Set `route: KIND/NAME`.',
+      'For an HTTPRoute or VirtualService in another namespace, use `KIND/NAMESPACE/NAME`.',
+    );
+  workarounds.push(REPLICAS_ROUTE_ADVICE);
+  for (const { evidence, route } of unsupportedRoutes) {
+    clauses.push(`${evidence}, but ${route.why}`);
+    workarounds.push(`${route.name}: ${route.wayOut}`);
+  }
   return createFinding(
     'route-none-found',
     'route',
     clauses.map(toSentence).join(' '),
-    advice,
+    workarounds.map(toSentence).join(' '),
     unlisted === null ? {} : { code: 'forbidden' },
   );
 };

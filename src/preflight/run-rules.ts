@@ -33,16 +33,16 @@ export const runClusterChecks = async (
   const responses = await Promise.all(
     uncachedRefs.map(async (ref) => ({ ref, answer: await listInServedVersion(cluster, ref, signal) })),
   );
-  const lists = new Map(
-    responses.flatMap(({ ref, answer }) => {
-      const objects = getListedObjects(answer);
-      return objects === null ? [] : [[toCacheKey(ref), objects] as const];
-    }),
-  );
+  const lists = new Map<string, readonly KubeObject[]>();
+  const unreadableLists: typeof responses = [];
+  for (const { ref, answer } of responses) {
+    const key = toCacheKey(ref);
+    if (answer.kind === 'ok') lists.set(key, answer.value);
+    // A kind that the cluster does not serve has no objects.
+    else if (answer.kind === 'missing') lists.set(key, []);
+    else if (requiredKeys.has(key)) unreadableLists.push({ ref, answer });
+  }
   const mergedCache = mergeCaches(cache, { objects: new Map(), lists });
-  const unreadableLists = responses.filter(
-    ({ ref, answer }) => requiredKeys.has(toCacheKey(ref)) && getListedObjects(answer) === null,
-  );
   return [...checks.flatMap((check) => check.find(context, mergedCache)), ...reportUnreadableKinds(unreadableLists)];
 };
 
@@ -61,13 +61,6 @@ const listInServedVersion = async (cluster: Cluster, ref: ListRef, signal: Abort
   const needsOtherVersion = response.kind === 'missing' && !servedVersions.includes(ref.apiVersion);
   return needsOtherVersion ? cluster.list({ ...ref, apiVersion: servedVersion }, signal) : response;
 };
-
-/**
- * Returns the listed objects, or null if the kind may exist but could not be read. A kind that is not served has no
- * objects.
- */
-const getListedObjects = (response: ListResponse): readonly KubeObject[] | null =>
-  response.kind === 'ok' ? response.value : response.kind === 'missing' ? [] : null;
 
 /**
  * Returns one finding for all unreadable kinds. It is a note if the Role just omits an optional permission. It is a

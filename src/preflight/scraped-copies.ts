@@ -42,10 +42,11 @@ const withMonitorsAndQuotas = async (
     createListRef(type, namespace),
   );
   const readResults = await Promise.all(refs.map((ref) => readObjectsIntoCache(cluster, [ref], signal)));
-  return readResults.reduce(
-    (merged, readResult) => (readResult.kind === 'read' ? mergeCaches(readResult.cache, merged) : merged),
-    discoveryCache,
-  );
+  let cache = discoveryCache;
+  for (const readResult of readResults) {
+    if (readResult.kind === 'read') cache = mergeCaches(readResult.cache, cache);
+  }
+  return cache;
 };
 
 const countRemainingServiceQuota = (quota: KubeObject, existingCount: number): number => {
@@ -91,9 +92,7 @@ const dryRunScrapeCopies = async (
   const writes = workload.plan(cache, { ...target, companions }, { kind: 'companions' }, guard);
   if (!writes.ok) return writes.problem;
   const responses = await Promise.all(writes.value.map((request) => cluster.send(request, { dryRun: true, signal })));
-  const [rejection] = responses.flatMap((response) =>
-    response.kind !== 'ok' && isDefiniteRejection(response) ? [response] : [],
-  );
+  const rejection = responses.filter((response) => response.kind !== 'ok').find(isDefiniteRejection);
   return rejection === undefined ? null : toApiErrorFinding(rejection, '', cluster.server).message;
 };
 
@@ -113,8 +112,8 @@ export const withScrapeTargetCopies = async (
   const cache = await withMonitorsAndQuotas(input, discoveryCache, target.namespace);
   const copies = workload.scrapedCopies?.(cache, request, target) ?? [];
   if (copies.length === 0) return { target, findings: [] };
-  const reason =
-    explainServiceQuotaShortage(cache, target, copies) ?? (await dryRunScrapeCopies(input, cache, target, copies));
+  let reason = explainServiceQuotaShortage(cache, target, copies);
+  if (reason === null) reason = await dryRunScrapeCopies(input, cache, target, copies);
   if (reason === null) return { target: { ...target, companions: [...target.companions, ...copies] }, findings: [] };
   const where = copies.map(({ ref }) => formatObjectRef(ref)).join(', ');
   const message = `Cannot create ${where}, which is needed to scrape the canary: ${reason}`;

@@ -1,4 +1,5 @@
 // Pre-flight checks for `route: selector`: the fallback from route discovery, and the Service selector of each version.
+
 import { createFinding, type Finding } from '../findings/finding.ts';
 import {
   createListRef,
@@ -11,7 +12,7 @@ import {
 import { getServiceSelector, type Labels, matchesLabelSelector } from '../kube/objects/selecting.ts';
 import { findPlaceholders } from '../model/placeholders.ts';
 import type { Target } from '../model/plan.ts';
-import type { Spec } from '../model/spec.ts';
+import type { ConfiguredMetric, Spec } from '../model/spec.ts';
 import { ALL_TRAFFIC } from '../util/units.ts';
 import { getPodLabelsByVersion } from '../workloads/deployment/canary/coverage.ts';
 import { findVersionDeployment, getServiceRef } from '../workloads/deployment/canary/version-objects.ts';
@@ -70,51 +71,39 @@ const buildCanaryServiceSelector = (cache: ObjectCache, target: Target, stable: 
 
 /** Adds the Service selectors for stable and for the canary, if the rollout uses `route: selector`. */
 export const withServiceSelectors = (target: Target, cache: ObjectCache): Target => {
-  const service =
-    target.router === 'selector' && target.service !== null
-      ? getCachedObject(cache, getServiceRef(target, target.service))
-      : null;
+  if (target.router !== 'selector' || target.service === null) return target;
+  const service = getCachedObject(cache, getServiceRef(target, target.service));
   const stable = service === null ? undefined : getServiceSelector(service)?.matchLabels;
-  return stable === undefined
-    ? target
-    : { ...target, selectors: { stable, canary: buildCanaryServiceSelector(cache, target, stable) } };
+  if (stable === undefined) return target;
+  return { ...target, selectors: { stable, canary: buildCanaryServiceSelector(cache, target, stable) } };
 };
 
-/**
- * Warns about metrics that select by `{{service}}`. It is not an error, because the label is correct if Prometheus adds
- * it while scraping through the canary Service.
- */
-const checkMetricsSelectedByService = (
-  { metrics }: Spec,
-  { selectors, service, canaryService }: Target,
-): readonly Finding[] =>
-  metrics.flatMap((metric) => {
-    const placeholders = findPlaceholders(JSON.stringify(metric)).map(({ name }) => name);
-    const isByService =
-      placeholders.includes('service') && !placeholders.includes('pods') && !placeholders.includes('deployment');
-    if (selectors === undefined || !isByService || metric.endpoint !== undefined) return [];
-    return createFinding(
-      'selector-metric-by-service',
-      formatMetricLocation(metric),
-      `For the canary, \`{{service}}\` is ${canaryService}, but users reach it through Service ${service}. A proxy's metrics would have no canary data.`,
-      'Select by `{{pods}}` or `{{deployment}}`.',
-    );
-  });
-
-const checkHoldKeepsConnections = ({ conduct }: Spec, { selectors }: Target): readonly Finding[] =>
-  selectors === undefined || conduct.onFailure !== 'hold'
-    ? []
-    : [
-        createFinding(
-          'selector-hold-keeps-connections',
-          'on-failure',
-          'A selector switch closes no connections, so their clients stay on a failed canary for as long as its pods are held.',
-          'Remove `on-failure: hold` if clients keep their connections to the Service open.',
-        ),
-      ];
+/** True if the metric's queries distinguish the versions only by the `{{service}}` placeholder. */
+const isMetricSelectedByService = (metric: ConfiguredMetric): boolean => {
+  const placeholders = findPlaceholders(JSON.stringify(metric)).map(({ name }) => name);
+  return placeholders.includes('service') && !placeholders.includes('pods') && !placeholders.includes('deployment');
+};
 
 /** Returns warnings about inputs that work differently with `route: selector`. */
-export const checkSelectorSwitchInputs = (spec: Spec, target: Target): readonly Finding[] => [
-  ...checkMetricsSelectedByService(spec, target),
-  ...checkHoldKeepsConnections(spec, target),
-];
+export const checkSelectorSwitchInputs = (
+  { metrics, conduct }: Spec,
+  { selectors, service, canaryService }: Target,
+): readonly Finding[] => {
+  if (selectors === undefined) return [];
+  const findings: Finding[] = [];
+  // Selecting by Service is not an error, because the label is correct if Prometheus adds it while scraping through the
+  // canary Service.
+  for (const metric of metrics) {
+    if (metric.endpoint !== undefined || !isMetricSelectedByService(metric)) continue;
+    const message = `For the canary, \`{{service}}\` is ${canaryService}, but users reach it through Service ${service}. A proxy's metrics would have no canary data.`;
+    const advice = 'Select by `{{pods}}` or `{{deployment}}`.';
+    findings.push(createFinding('selector-metric-by-service', formatMetricLocation(metric), message, advice));
+  }
+  if (conduct.onFailure === 'hold') {
+    const message =
+      'A selector switch closes no connections, so their clients stay on a failed canary for as long as its pods are held.';
+    const advice = 'Remove `on-failure: hold` if clients keep their connections to the Service open.';
+    findings.push(createFinding('selector-hold-keeps-connections', 'on-failure', message, advice));
+  }
+  return findings;
+};

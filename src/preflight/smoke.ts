@@ -27,10 +27,12 @@ const POD_PROXY_PERMISSION: Permission = {
   why: 'send the HTTP requests in `checks` to the canary',
 };
 
-export const listSmokeTestPermissions = ({ smoke, jobs = [] }: Pick<Spec, 'smoke' | 'jobs'>): readonly Permission[] => [
-  ...(smoke.length === 0 ? [] : [POD_PROXY_PERMISSION]),
-  ...(jobs.length === 0 ? [] : [CHECK_JOB_PERMISSION]),
-];
+export const listSmokeTestPermissions = ({ smoke, jobs = [] }: Pick<Spec, 'smoke' | 'jobs'>): readonly Permission[] => {
+  const permissions: Permission[] = [];
+  if (smoke.length > 0) permissions.push(POD_PROXY_PERMISSION);
+  if (jobs.length > 0) permissions.push(CHECK_JOB_PERMISSION);
+  return permissions;
+};
 
 interface PortAndScheme {
   readonly port: string;

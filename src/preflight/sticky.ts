@@ -1,4 +1,5 @@
 // Validates `sticky` against the router, and names the rollout's cookie.
+
 import { createFinding, type Finding } from '../findings/finding.ts';
 import type { UnroutedTarget } from '../model/plan.ts';
 import type { Spec } from '../model/spec.ts';
@@ -6,9 +7,9 @@ import { buildStickyCookie } from '../model/sticky.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 
 const buildStickyUnsupportedFinding = (router: TrafficRouter, routers: readonly TrafficRouter[]): Finding => {
-  const supportingRouters = routers.flatMap(({ name, sticky }) =>
-    sticky === undefined ? [] : [`\`${name}\` (${sticky})`],
-  );
+  const supportingRouters = routers
+    .filter(({ sticky }) => sticky !== undefined)
+    .map(({ name, sticky }) => `\`${name}\` (${sticky})`);
   return createFinding(
     'sticky-unsupported',
     'sticky',

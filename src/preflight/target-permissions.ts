@@ -66,17 +66,18 @@ const buildPermission = (ref: ObjectRef, verbs: readonly string[], why: string):
 });
 
 /** Lists the RBAC permissions that become required if stable has an autoscaler. They are otherwise optional. */
-export const listAutoscalerPermissions = ({ autoscaler, companions }: Target): readonly Permission[] =>
-  mergePermissions([
-    ...(autoscaler === null
-      ? []
-      : [buildPermission(autoscaler.ref, ['get', 'patch'], "pin stable's autoscaler during the rollout")]),
-    ...companions
-      .filter(({ ref }) => AUTOSCALER_KINDS.includes(ref.kind))
-      .map(({ ref }) =>
-        buildPermission(ref, ['get', 'create', 'patch', 'delete'], "create and delete the canary's autoscaler"),
-      ),
-  ]);
+export const listAutoscalerPermissions = ({ autoscaler, companions }: Target): readonly Permission[] => {
+  const permissions: Permission[] = [];
+  if (autoscaler !== null)
+    permissions.push(buildPermission(autoscaler.ref, ['get', 'patch'], "pin stable's autoscaler during the rollout"));
+  for (const { ref } of companions) {
+    if (!AUTOSCALER_KINDS.includes(ref.kind)) continue;
+    permissions.push(
+      buildPermission(ref, ['get', 'create', 'patch', 'delete'], "create and delete the canary's autoscaler"),
+    );
+  }
+  return mergePermissions(permissions);
+};
 
 /** Lists the RBAC permissions to create and delete the canary's copies of policies and other resources. */
 const listCopiedResourcePermissions = ({ companions }: Target): readonly Permission[] =>

@@ -8,6 +8,7 @@ import {
   getApiGroup,
   type KubeObject,
   type ObjectRef,
+  type ResourceKind,
 } from '../kube/objects/objects.ts';
 import { specMentionsService } from '../kube/objects/service-host.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
@@ -39,10 +40,11 @@ export const findUnsupportedRouteKinds = async (
     signal,
   );
   if (response.kind !== 'ok') return [];
-  const servedKinds = kinds.flatMap(({ route, kind }, index) => {
+  const servedKinds: typeof kinds = [];
+  for (const [index, { route, kind }] of kinds.entries()) {
     const [apiVersion] = response.value[index] ?? [];
-    return apiVersion === undefined ? [] : [{ route, kind: { ...kind, apiVersion } }];
-  });
+    if (apiVersion !== undefined) servedKinds.push({ route, kind: { ...kind, apiVersion } });
+  }
   const kindLists = await Promise.all(
     servedKinds.map(async ({ route, kind }) => ({
       route,
@@ -53,17 +55,20 @@ export const findUnsupportedRouteKinds = async (
       ),
     })),
   );
-  return refused.flatMap((route) => {
+  const installedRoutes: InstalledUnsupportedRoute[] = [];
+  for (const route of refused) {
     const routeKindLists = kindLists.filter((kindList) => kindList.route === route);
     const objects = routeKindLists.flatMap(({ kind, names }) => names.map((name) => `${kind.kind} ${name}`));
     const [first] = routeKindLists;
-    if (first === undefined || (objects.length === 0 && route.isUsual === true)) return [];
+    if (first === undefined || (objects.length === 0 && route.isUsual === true)) continue;
+    const verb = objects.length === 1 ? 'references' : 'reference';
     const evidence =
       objects.length === 0
         ? `This cluster serves ${first.kind.plural}.${getApiGroup(first.kind)}`
-        : `${objects.slice(0, MAX_NAMED_ROUTES).join(', ')} (${getApiGroup(first.kind)}) ${objects.length === 1 ? 'references' : 'reference'} the Service`;
-    return [{ route, evidence }];
-  });
+        : `${objects.slice(0, MAX_NAMED_ROUTES).join(', ')} (${getApiGroup(first.kind)}) ${verb} the Service`;
+    installedRoutes.push({ route, evidence });
+  }
+  return installedRoutes;
 };
 
 const listNamesReferencingService = (
@@ -81,10 +86,11 @@ export const checkUnsupportedMesh = async (
   routes: readonly ObjectRef[],
   signal: AbortSignal,
 ): Promise<Finding | null> => {
-  const meshKinds = refused.flatMap((route) => {
+  const meshKinds: { route: UnsupportedRouter; kind: ResourceKind; affectedRoute: ObjectRef }[] = [];
+  for (const route of refused) {
     const affectedRoute = routes.find((ref) => route.takes.includes(`${ref.plural}.${getApiGroup(ref)}`));
-    return affectedRoute === undefined ? [] : route.kinds.map((kind) => ({ route, kind, taken: affectedRoute }));
-  });
+    if (affectedRoute !== undefined) meshKinds.push(...route.kinds.map((kind) => ({ route, kind, affectedRoute })));
+  }
   if (meshKinds.length === 0) return null;
   const response = await cluster.discover(
     meshKinds.map(({ kind }) => kind),
@@ -93,10 +99,10 @@ export const checkUnsupportedMesh = async (
   if (response.kind !== 'ok') return toApiErrorFinding(response, 'route kinds', cluster.server);
   const installedMesh = meshKinds.find((_, index) => (response.value[index]?.length ?? 0) > 0);
   if (installedMesh === undefined) return null;
-  const { route, kind, taken } = installedMesh;
+  const { route, kind, affectedRoute } = installedMesh;
   return createFinding(
     'route-mesh-unsupported',
-    formatObjectRef(taken),
+    formatObjectRef(affectedRoute),
     `This cluster serves ${kind.plural}.${getApiGroup(kind)}, and ${route.why}.`,
     `${toSentence(route.wayOut)} If that mesh is no longer running, delete its CRDs (\`kubectl get crd\`).`,
   );
@@ -141,11 +147,13 @@ export const describeUnsupportedApiVersions = async (
   const kinds = [...new Map(allKinds.map((kind) => [formatGroupResource(kind), kind])).values()];
   const response = await cluster.discover(kinds, signal);
   if (response.kind !== 'ok') return [];
-  return kinds.flatMap((kind, index) => {
+  const notes: string[] = [];
+  for (const [index, kind] of kinds.entries()) {
     const servedVersions = (response.value[index] ?? []).map(stripApiGroup);
-    if (servedVersions.length === 0 || servedVersions.some((version) => kind.versions.includes(version))) return [];
-    return [
+    if (servedVersions.length === 0 || servedVersions.some((version) => kind.versions.includes(version))) continue;
+    notes.push(
       `The cluster serves ${formatGroupResource(kind)} only in ${servedVersions.join(', ')}, but the action supports only ${kind.versions.join(', ')}`,
-    ];
-  });
+    );
+  }
+  return notes;
 };

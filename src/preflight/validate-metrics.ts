@@ -17,7 +17,7 @@ import type { Preset } from '../ports/preset.ts';
 import type { Workload } from '../ports/workload.ts';
 import type { PlanInputs } from '../rollout/machine/make-plan.ts';
 import { bindMetricQueries } from '../rollout/reconciler/sampling.ts';
-import type { Ms } from '../util/units.ts';
+import { type Ms, ok, problem } from '../util/units.ts';
 import { createSeriesBrowser } from './app-counters.ts';
 import { findOldestStablePodTime, retryUntilScraped } from './await-scrapes.ts';
 import {
@@ -97,7 +97,8 @@ const validateMetricsOnce = async (
     target,
     async (metric) => {
       const { findings } = await source.check(bindToStable([metric]), signal);
-      return findings.find(({ severity }) => severity === 'error') ?? true;
+      const error = findings.find(({ severity }) => severity === 'error');
+      return error === undefined ? ok(true) : problem(error);
     },
     createSeriesBrowser(source, bindToStable, input),
   );
@@ -226,14 +227,11 @@ const isComparativeMetric = (metric: MetricSpec): metric is EvidenceSpec => metr
  * Downgrades a missing metric to a warning. Stable has no series while it is scaled to zero, and that must not reject
  * the release.
  */
-const downgradeMissingMetricError = (metricFinding: Finding): Finding =>
-  metricFinding.code === 'metric-not-found'
-    ? {
-        ...metricFinding,
-        severity: 'warning',
-        advice: 'Stable is scaled to zero because it has no traffic, so the metric could not be tested.',
-      }
-    : metricFinding;
+const downgradeMissingMetricError = (metricFinding: Finding): Finding => {
+  if (metricFinding.code !== 'metric-not-found') return metricFinding;
+  const advice = 'Stable is scaled to zero because it has no traffic, so the metric could not be tested.';
+  return { ...metricFinding, severity: 'warning', advice };
+};
 
 /**
  * Returns a function that downgrades misleading-selector errors for dry-run metrics. Those metrics never affect the
@@ -266,12 +264,9 @@ const checkSelectorsAgainstHistory = (
   const historySample = findMetricSample(history, metric);
   const key = findNonCounterSelectorKey(historySample);
   if (key !== null) return [buildCounterIsGaugeFinding(metric, key)];
-  const failureFinding = isCustomMetric
-    ? checkStableFailsNearlyAll(
-        formatMetricLocation(metric),
-        historySample?.kind === 'counters' ? historySample : findMetricSample(current, metric),
-      )
-    : null;
+  if (!isCustomMetric) return [];
+  const sample = historySample?.kind === 'counters' ? historySample : findMetricSample(current, metric);
+  const failureFinding = checkStableFailsNearlyAll(formatMetricLocation(metric), sample);
   if (failureFinding === null) return [];
   // During `command: rollback`, stable may well be failing every request.
   return [command === 'rollback' ? { ...failureFinding, severity: 'warning' } : failureFinding];

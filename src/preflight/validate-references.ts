@@ -49,17 +49,18 @@ export const checkConfigReferences = async (
   );
   const missing = lookups.filter(({ response }) => response.kind === 'missing').map(({ reference }) => reference);
   const unreadableLookups = lookups.filter(({ response }) => response.kind !== 'missing' && response.kind !== 'ok');
-  return [
+  const findings = [
     ...(await buildMissingReferenceFindings(cluster, source, missing, signal)),
     ...lookups.flatMap((lookup) => checkConfigMapKeys(lookup, source)),
-    // Unchecked references are not reported for a rollback, which should be fast. The previous version's pods already
-    // ran with these objects.
-    ...reportUncheckedReferences(
-      source.manifest === null
-        ? []
-        : [...unreadableLookups.map(({ reference }) => reference), ...references.slice(MAX_CHECKED_REFERENCES)],
-    ),
   ];
+  // Unchecked references are not reported for a rollback, which should be fast. The previous version's pods already ran
+  // with these objects.
+  if (source.manifest === null) return findings;
+  const uncheckedReferences = [
+    ...unreadableLookups.map(({ reference }) => reference),
+    ...references.slice(MAX_CHECKED_REFERENCES),
+  ];
+  return [...findings, ...reportUncheckedReferences(uncheckedReferences)];
 };
 
 const describeTemplateSource = ({ manifest }: TemplateSource): string => manifest?.file ?? 'the previous version';
@@ -213,11 +214,13 @@ export const checkPodTemplate = async (
   { cluster, spec: { manifest }, namespace, signal }: TemplateCheckInput,
   template: Json,
 ): Promise<readonly Finding[]> => {
+  const source = { namespace, template, manifest };
+  if (manifest === null) return checkConfigReferences(cluster, source, signal);
   const [referenceFindings, otherObjectFindings] = await Promise.all([
-    checkConfigReferences(cluster, { namespace, template, manifest }, signal),
-    manifest === null ? [] : checkUnreleasedManifestObjects(cluster, namespace, manifest, signal),
+    checkConfigReferences(cluster, source, signal),
+    checkUnreleasedManifestObjects(cluster, namespace, manifest, signal),
   ]);
-  return [...(manifest === null ? [] : checkPodStartProblems(manifest)), ...referenceFindings, ...otherObjectFindings];
+  return [...checkPodStartProblems(manifest), ...referenceFindings, ...otherObjectFindings];
 };
 
 /**

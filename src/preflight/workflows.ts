@@ -1,4 +1,5 @@
 // Validates the workflows in `checks`.
+
 import { withoutAllowedWarnings } from '../findings/allow.ts';
 import { createFinding, type Finding, hasErrors } from '../findings/finding.ts';
 import { type PlannedWorkflow, WORKFLOW_INPUT_NAMES, type WorkflowCheck, type WorkflowFile } from '../model/checks.ts';
@@ -54,19 +55,18 @@ export const validateCheckWorkflows = async ({
   if (github === undefined) return skipBrokenWorkflowsOnRollback(command, [], [NO_TOKEN_FINDING]);
   const [permissionProblem, ...lookups] = await Promise.all([
     github.lack(first.file),
-    ...checks.map(async (check) => ({ check, found: await github.find(check.file) })),
+    ...checks.map(async (check) => ({ check, lookup: await github.find(check.file) })),
   ]);
-  const planned = lookups.flatMap(({ check, found: lookup }): readonly PlannedWorkflow[] =>
-    lookup.kind === 'missing' || lookup.ref === null ? [] : [{ ...check, ref: lookup.ref }],
-  );
-  const findings = lookups.flatMap(({ check, found: lookup }) => [
-    ...checkWorkflowLookup(check, lookup),
-    ...(command === 'plan' && lookup.kind === 'there' ? suggestWorkflowImprovements(check, lookup.file, github) : []),
-  ]);
-  return skipBrokenWorkflowsOnRollback(command, planned, [
-    ...(permissionProblem === null ? [] : [buildWorkflowPermissionFinding(permissionProblem)]),
-    ...findings,
-  ]);
+  const planned: PlannedWorkflow[] = [];
+  const findings: Finding[] = [];
+  if (permissionProblem !== null) findings.push(buildWorkflowPermissionFinding(permissionProblem));
+  for (const { check, lookup } of lookups) {
+    if (lookup.kind !== 'missing' && lookup.ref !== null) planned.push({ ...check, ref: lookup.ref });
+    findings.push(...checkWorkflowLookup(check, lookup));
+    if (command === 'plan' && lookup.kind === 'there')
+      findings.push(...suggestWorkflowImprovements(check, lookup.file, github));
+  }
+  return skipBrokenWorkflowsOnRollback(command, planned, findings);
 };
 
 /** `command: rollback` skips a workflow that cannot run instead of failing. */
@@ -76,10 +76,10 @@ const skipBrokenWorkflowsOnRollback = (
   findings: readonly Finding[],
 ): WorkflowCheckResult => {
   if (command !== 'rollback') return { planned, findings };
-  const areAllBlocked = findings.some(({ severity, where }) => severity === 'error' && where === 'checks');
-  const brokenPaths = new Set(findings.flatMap(({ severity, where }) => (severity === 'error' ? [where] : [])));
+  const errorLocations = new Set(findings.filter(({ severity }) => severity === 'error').map(({ where }) => where));
+  const areAllBlocked = errorLocations.has('checks');
   return {
-    planned: areAllBlocked ? [] : planned.filter(({ file }) => !brokenPaths.has(getWorkflowPath(file))),
+    planned: areAllBlocked ? [] : planned.filter(({ file }) => !errorLocations.has(getWorkflowPath(file))),
     findings: findings.map((workflowFinding) => ({ ...workflowFinding, severity: 'warning' })),
   };
 };
@@ -101,57 +101,32 @@ const buildWorkflowPermissionFinding = (reason: string): Finding =>
 
 const checkWorkflowLookup = ({ file }: WorkflowCheck, lookup: WorkflowLookupResult): readonly Finding[] => {
   const where = getWorkflowPath(file);
-  switch (lookup.kind) {
-    case 'missing':
-      return [
-        createFinding(
-          'workflow-missing',
-          where,
-          `The workflow is not on the default branch, so GitHub cannot dispatch it.${formatWorkflowSuggestion(file, lookup.others)}`,
-          'Merge it into the default branch first, or use an existing workflow.',
-        ),
-      ];
-    case 'unknown':
-      return lookup.ref === null
-        ? [
-            createFinding(
-              'workflow-ref-unknown',
-              where,
-              `Could not determine which branch the workflow would run on: ${lookup.why}`,
-              'Re-run the job.',
-            ),
-          ]
-        : [
-            createFinding(
-              'workflow-unchecked',
-              where,
-              `Could not check whether the workflow can be started: ${lookup.why}`,
-            ),
-          ];
-    case 'there':
-      return [
-        ...(lookup.isDisabled
-          ? [
-              createFinding(
-                'workflow-disabled',
-                where,
-                'The workflow is disabled.',
-                "Enable it in the repository's Actions tab.",
-              ),
-            ]
-          : []),
-        ...(lookup.file === null
-          ? [
-              createFinding(
-                'workflow-unchecked',
-                where,
-                'The workflow file could not be read, so its trigger and inputs were not checked.',
-                "Add `contents: read` to the job's `permissions`.",
-              ),
-            ]
-          : checkDispatchTrigger(lookup.file, lookup.ref, where)),
-      ];
+  if (lookup.kind === 'missing') {
+    const message = `The workflow is not on the default branch, so GitHub cannot dispatch it.${formatWorkflowSuggestion(file, lookup.others)}`;
+    const advice = 'Merge it into the default branch first, or use an existing workflow.';
+    return [createFinding('workflow-missing', where, message, advice)];
   }
+  if (lookup.kind === 'unknown') {
+    if (lookup.ref === null) {
+      const message = `Could not determine which branch the workflow would run on: ${lookup.why}`;
+      return [createFinding('workflow-ref-unknown', where, message, 'Re-run the job.')];
+    }
+    const message = `Could not check whether the workflow can be started: ${lookup.why}`;
+    return [createFinding('workflow-unchecked', where, message)];
+  }
+  const findings: Finding[] = [];
+  if (lookup.isDisabled) {
+    const advice = "Enable it in the repository's Actions tab.";
+    findings.push(createFinding('workflow-disabled', where, 'The workflow is disabled.', advice));
+  }
+  if (lookup.file === null) {
+    const message = 'The workflow file could not be read, so its trigger and inputs were not checked.';
+    const advice = "Add `contents: read` to the job's `permissions`.";
+    findings.push(createFinding('workflow-unchecked', where, message, advice));
+  } else {
+    findings.push(...checkDispatchTrigger(lookup.file, lookup.ref, where));
+  }
+  return findings;
 };
 
 const formatWorkflowSuggestion = (file: string, existingFiles: readonly string[]): string => {
@@ -191,29 +166,18 @@ const suggestWorkflowImprovements = (
 ): readonly Finding[] => {
   if (workflowFile === null || workflowFile.inputs === null) return [];
   const names = workflowFile.inputs.map(({ name }) => name);
-  const hasNoRolloutInputs = !names.some((name) => PROVIDED_INPUT_NAMES.includes(name));
-  const isRunUnidentifiable =
-    github.needsRunName && !(names.includes('check-id') && /inputs\.check-id\b/.test(workflowFile.runName));
-  return [
-    ...(hasNoRolloutInputs
-      ? [
-          createFinding(
-            'workflow-no-inputs',
-            getWorkflowPath(file),
-            'The workflow has no input that identifies the canary or its weight.',
-            `Declare the \`inputs\` that it needs: ${PROVIDED_INPUT_NAMES.join(', ')}.`,
-          ),
-        ]
-      : []),
-    ...(isRunUnidentifiable
-      ? [
-          createFinding(
-            'workflow-run-name',
-            getWorkflowPath(file),
-            'GitHub Enterprise Server 3.19 and earlier do not return the ID of a dispatched run, so the run can only be found by name.',
-            'Declare the `check-id` input, and include it in `run-name`.',
-          ),
-        ]
-      : []),
-  ];
+  const findings: Finding[] = [];
+  if (!names.some((name) => PROVIDED_INPUT_NAMES.includes(name))) {
+    const message = 'The workflow has no input that identifies the canary or its weight.';
+    const advice = `Declare the \`inputs\` that it needs: ${PROVIDED_INPUT_NAMES.join(', ')}.`;
+    findings.push(createFinding('workflow-no-inputs', getWorkflowPath(file), message, advice));
+  }
+  const hasCheckIdInRunName = names.includes('check-id') && /inputs\.check-id\b/.test(workflowFile.runName);
+  if (github.needsRunName && !hasCheckIdInRunName) {
+    const message =
+      'GitHub Enterprise Server 3.19 and earlier do not return the ID of a dispatched run, so the run can only be found by name.';
+    const advice = 'Declare the `check-id` input, and include it in `run-name`.';
+    findings.push(createFinding('workflow-run-name', getWorkflowPath(file), message, advice));
+  }
+  return findings;
 };

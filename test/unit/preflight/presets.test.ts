@@ -6,6 +6,7 @@ import type { CountedSpec, MetricSpec, PresetSpec } from '../../../src/model/spe
 import type { Preset } from '../../../src/ports/preset.ts';
 import { explainInseparablePreset, type MetricProbe, resolvePresets } from '../../../src/preflight/presets.ts';
 import { PRESETS } from '../../../src/providers/presets/index.ts';
+import { ok, problem } from '../../../src/util/units.ts';
 import { stringWithFragments } from '../providers/findings.ts';
 import { buildThreeStepPlan, COUNTED_ERROR_METRIC } from '../rollout/plan.ts';
 
@@ -46,7 +47,7 @@ const createMetricProbe = (
   const probedMetrics: MetricSpec[] = [];
   const probe: MetricProbe = async (metric) => {
     probedMetrics.push(metric);
-    return present.some((pattern) => pattern.test(getMetricSelector(metric)));
+    return ok(present.some((pattern) => pattern.test(getMetricSelector(metric))));
   };
   return { probe, questions: probedMetrics };
 };
@@ -367,7 +368,7 @@ describe('resolving a list of metrics', () => {
     const buildNoDataFinding = (metric: MetricSpec): Finding =>
       createFinding('query-no-data', `metric "${metric.name}"`, 'There is no metric.');
     const probe: MetricProbe = async (metric) =>
-      getMetricSelector(metric).startsWith('http_server_request') || buildNoDataFinding(metric);
+      getMetricSelector(metric).startsWith('http_server_request') ? ok(true) : problem(buildNoDataFinding(metric));
     const { metrics } = await resolvePresets(
       [buildPresetSpec({ preset: 'auto' })],
       PRESETS,
@@ -383,7 +384,7 @@ describe('resolving a list of metrics', () => {
     let probeCount = 0;
     const probe: MetricProbe = async () => {
       probeCount += 1;
-      return unreachable;
+      return problem(unreachable);
     };
     const { findings } = await resolvePresets(
       [buildPresetSpec(), buildPresetSpec({ preset: 'auto' })],
@@ -404,8 +405,8 @@ describe('resolving a list of metrics', () => {
     (counter: RegExp, others: RegExp): MetricProbe =>
     async (metric) =>
       counter.test(getMetricSelector(metric))
-        ? buildUnknownLabelFinding(metric)
-        : others.test(getMetricSelector(metric));
+        ? problem(buildUnknownLabelFinding(metric))
+        : ok(others.test(getMetricSelector(metric)));
 
   test('`auto` skips a preset whose series lack the status label', async () => {
     const probe = createProbeWithoutStatusLabel(/^(traefik|http_server)/, /^http_requests/);
