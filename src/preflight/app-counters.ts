@@ -1,5 +1,5 @@
-// Discovers an app's request counters from the metrics provider. Apps name their counters freely, so no list of names is
-// complete.
+// Discovers an app's request counters from the metrics provider. Apps name their counters freely, so no list of names
+// is complete.
 
 import type { BoundQuery, Series } from '../model/sample.ts';
 import type { MetricSpec } from '../model/spec.ts';

@@ -66,7 +66,7 @@ export const discoverRoute = async (
   const listResult = await listRouteCandidates(cluster, routers, service, signal);
   if (!listResult.ok) return problem(withSkipDiscoveryAdvice(listResult.problem));
   const { unlisted, lists } = listResult.value;
-  const candidates = listResult.value.found.filter((candidate) => isRequestedRoute(candidate, requestedRoutes));
+  const candidates = listResult.value.candidates.filter((candidate) => isRequestedRoute(candidate, requestedRoutes));
   const [first, ...others] = candidates;
   if (first === undefined)
     return problem(await buildNoRouteFinding(cluster, { routers, refused }, service, listResult.value, signal));
@@ -79,7 +79,7 @@ export const discoverRoute = async (
   return ok({
     router: first.router,
     routes: candidates.map(({ ref }) => ref),
-    words: candidates.map(({ word }) => word),
+    words: candidates.map(({ prefix }) => prefix),
     lists,
     findings: unlisted === null ? [] : [buildUnlistedKindsFinding(unlisted)],
   });

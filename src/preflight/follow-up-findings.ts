@@ -145,11 +145,11 @@ export const findRouteIndependentErrors = async (
   const target: Target = { ...unroutedTarget, router: '', routes: [] };
   const readResult = await readObjectsIntoCache(cluster, input.workload.reads(target, true), signal);
   if (readResult.kind === 'failed') return [];
-  const rules = input.checks.filter(({ withoutRoute }) => withoutRoute === true);
+  const checks = input.checks.filter(({ withoutRoute }) => withoutRoute === true);
   const context: RuleContext = { spec, target, plan: null, fields: {}, paths };
   const findings = await runClusterChecks(
     cluster,
-    rules,
+    checks,
     context,
     mergeCaches(discoveryCache, readResult.cache),
     signal,

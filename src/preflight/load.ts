@@ -43,7 +43,7 @@ export const listLoadTestPermissions = ({ load }: Pick<Spec, 'load'>): readonly 
 };
 
 /** The load test before the first step lasts as long as that step, within these limits on the number of rounds. */
-const LOAD_ROUND_LIMITS = { least: 10, most: 60 } as const;
+const LOAD_ROUND_LIMITS = { min: 10, max: 60 } as const;
 
 /**
  * Returns undefined if `load` is not set, or if a request has no port. `checkLoadRequests` reports the missing port.
@@ -60,8 +60,8 @@ export const planLoadTest = (
   return {
     requests,
     rounds: Math.min(
-      LOAD_ROUND_LIMITS.most,
-      Math.max(LOAD_ROUND_LIMITS.least, Math.ceil((steps[0]?.intervalMs ?? 0) / LOAD_ROUND_MS)),
+      LOAD_ROUND_LIMITS.max,
+      Math.max(LOAD_ROUND_LIMITS.min, Math.ceil((steps[0]?.intervalMs ?? 0) / LOAD_ROUND_MS)),
     ),
     ...(load.url !== null && { hasUrl: true }),
     ...(load.headers.length > 0 && { hasHeaders: true }),

@@ -131,7 +131,7 @@ const resolveFirstPresetWithData = async (
   const misses: PresetMiss[] = [];
   for (const preset of candidates) {
     const outcome = await findPresetVariantWithData(spec, preset, target, probe);
-    if (outcome.kind === 'unasked') return ok({ metrics: [], findings: [outcome.finding], isUnreachable: true });
+    if (outcome.kind === 'query-failed') return ok({ metrics: [], findings: [outcome.finding], isUnreachable: true });
     if (outcome.kind === 'found') return ok(await buildMetricsWithAppHistogram(spec, outcome, target, probe, browse));
     misses.push(outcome);
   }
@@ -150,7 +150,7 @@ const findPresetVariantWithData = async (
   preset: Preset,
   target: Target,
   probe: MetricProbe,
-): Promise<PresetMatch | PresetMiss | { readonly kind: 'unasked'; readonly finding: Finding }> => {
+): Promise<PresetMatch | PresetMiss | { readonly kind: 'query-failed'; readonly finding: Finding }> => {
   const inseparableReason = explainInseparablePreset(preset, target);
   // An explicitly named preset always reports why it cannot distinguish the versions. With `auto`, a preset without
   // variants reports it only if the provider has its series.
@@ -164,7 +164,7 @@ const findPresetVariantWithData = async (
       if (probeResult.value) return { kind: 'found', preset, variant };
       continue;
     }
-    if (!isMissingStatusFinding(probeResult.problem)) return { kind: 'unasked', finding: probeResult.problem };
+    if (!isMissingStatusFinding(probeResult.problem)) return { kind: 'query-failed', finding: probeResult.problem };
     noStatusReasons.push(probeResult.problem.message.replace(/\.$/, ''));
   }
   const { blended } = preset;
@@ -172,7 +172,7 @@ const findPresetVariantWithData = async (
   if (blended === null) return { kind: 'empty', preset, counters, noStatusReasons };
   const selectors = { requests: blended.requests, failures: blended.requests };
   const probeResult = await probe(buildErrorRateMetric(spec, spec.name, selectors, target));
-  if (!probeResult.ok) return { kind: 'unasked', finding: probeResult.problem };
+  if (!probeResult.ok) return { kind: 'query-failed', finding: probeResult.problem };
   if (probeResult.value) return { kind: 'blended', preset, why: blended.why };
   return { kind: 'empty', preset, counters, noStatusReasons };
 };

@@ -254,7 +254,7 @@ export const checkTargetRbac = async (
   target: Target,
   permissions: readonly Permission[],
   { router, words }: Pick<RouteSelection, 'router' | 'words'>,
-): Promise<{ readonly findings: readonly Finding[]; readonly needed: readonly Permission[] }> => {
+): Promise<{ readonly findings: readonly Finding[]; readonly permissions: readonly Permission[] }> => {
   const routeRbac: Permission[] = [];
   if (spec.route === null) routeRbac.push(...listRoutePermissions(router, words, true));
   routeRbac.push(...listPreviewPermissions(spec, router, words));
@@ -263,7 +263,7 @@ export const checkTargetRbac = async (
     routeRbac.length === 0 ? [] : checkRbacPermissions(cluster, routeRbac, namespace, signal),
     checkAutoscalerRbac(cluster, target, signal),
   ]);
-  return { findings: findingLists.flat(), needed: neededPermissions };
+  return { findings: findingLists.flat(), permissions: neededPermissions };
 };
 
 const SELF_SUBJECT_REVIEW: ResourceKind = {

@@ -131,6 +131,6 @@ export const resolveRoutedTarget = async (
     target: copies.target,
     selection,
     findings: [...targetFindings, ...copies.findings],
-    permissions: rbac.needed,
+    permissions: rbac.permissions,
   });
 };

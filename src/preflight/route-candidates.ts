@@ -22,7 +22,8 @@ export interface RouteCandidate {
   readonly router: TrafficRouter;
   readonly ref: ObjectRef;
   readonly object: KubeObject | null;
-  readonly word: string;
+  /** The route's prefix in the `route` input, such as `httproute`. */
+  readonly prefix: string;
 }
 
 /**
@@ -60,15 +61,15 @@ const listRouteObjects = async (
 ): Promise<Result<RouteLists, Finding>> => {
   const uniqueRefs = [...new Map(refs.map((ref) => [toCacheKey(ref), ref])).values()];
   const responses = await Promise.all(
-    uniqueRefs.map(async (ref) => ({ ref, answer: await cluster.list(ref, signal) })),
+    uniqueRefs.map(async (ref) => ({ ref, response: await cluster.list(ref, signal) })),
   );
   const objects = new Map<string, readonly KubeObject[]>();
   const unlisted: ListRef[] = [];
-  for (const { ref, answer } of responses) {
-    if (answer.kind === 'ok') objects.set(toCacheKey(ref), answer.value);
-    else if (answer.kind === 'forbidden') unlisted.push(ref);
-    else if (answer.kind !== 'missing')
-      return problem(toApiErrorFinding(answer, `${ref.plural} in ${ref.namespace}`, cluster.server));
+  for (const { ref, response } of responses) {
+    if (response.kind === 'ok') objects.set(toCacheKey(ref), response.value);
+    else if (response.kind === 'forbidden') unlisted.push(ref);
+    else if (response.kind !== 'missing')
+      return problem(toApiErrorFinding(response, `${ref.plural} in ${ref.namespace}`, cluster.server));
   }
   return ok({ objects, unlisted });
 };
@@ -85,9 +86,10 @@ const isFallbackRouteKind = (
 ): boolean => routers.map((router) => findRouteKind(router, ref)).some((kind) => kind?.yields === true);
 
 export interface RouteCandidates {
-  readonly found: readonly RouteCandidate[];
+  readonly candidates: readonly RouteCandidate[];
   /** Objects that reference the Service, even if their router does not recognise them as its routes. */
-  readonly passedOver: readonly RouteCandidate[];
+  readonly referencingRoutes: readonly RouteCandidate[];
+  /** The sentence that names the kinds that RBAC forbids listing, or null if all kinds were listed. */
   readonly unlisted: string | null;
   readonly lists: ObjectCache['lists'];
 }
@@ -116,7 +118,7 @@ export const listRouteCandidates = async (
     router,
     ref,
     object: objects.find(({ kind, metadata }) => kind === ref.kind && metadata.name === ref.name) ?? null,
-    word: findRouteKind(router, ref)?.aliases[0] ?? ref.kind.toLowerCase(),
+    prefix: findRouteKind(router, ref)?.aliases[0] ?? ref.kind.toLowerCase(),
   });
   const allCandidates = routers.flatMap((router) => {
     const routerObjects = lists.filter((list) => list.router === router).flatMap(({ ref }) => getListedObjects(ref));
@@ -124,7 +126,7 @@ export const listRouteCandidates = async (
   });
   const preferredCandidates = allCandidates.filter(({ ref }) => !isFallbackRouteKind(routers, ref));
   const candidates = preferredCandidates.length === 0 ? allCandidates : preferredCandidates;
-  const passedOver = lists.flatMap(({ router, type, ref }) =>
+  const referencingRoutes = lists.flatMap(({ router, type, ref }) =>
     getListedObjects(ref)
       .filter((object) => specMentionsService(object, service))
       .map(({ metadata }) => createCandidate(router, createObjectRef(type, service.namespace, metadata.name))),
@@ -133,7 +135,7 @@ export const listRouteCandidates = async (
     (ref) => preferredCandidates.length === 0 || !isFallbackRouteKind(routers, ref),
   );
   const unlisted = describeMissingListPermissions(forbiddenLists, service.namespace);
-  return ok({ found: candidates, passedOver, unlisted, lists: listResult.value.objects });
+  return ok({ candidates, referencingRoutes, unlisted, lists: listResult.value.objects });
 };
 
 const describeMissingListPermissions = (refs: readonly ListRef[], namespace: string): string | null => {

@@ -41,7 +41,7 @@ export const buildAmbiguousRouteFinding = (
   );
 };
 
-const formatRouteName = ({ word, ref }: RouteCandidate): string => `${word}/${ref.name}`;
+const formatRouteName = ({ prefix, ref }: RouteCandidate): string => `${prefix}/${ref.name}`;
 
 /** Suggests a `route` input to paste. There is one block per router, because a rollout uses a single router. */
 const formatRouteInputAdvice = (candidates: readonly RouteCandidate[]): string => {
@@ -64,14 +64,14 @@ const listUnsupportedControllerHints = (candidates: readonly RouteCandidate[]) =
  * Explains why routes that reference the Service were skipped, such as an Ingress without a class or with a controller
  * that cannot split traffic.
  */
-const describeSkippedRoutes = (passedOver: readonly RouteCandidate[]): readonly string[] => {
-  const keys = [...new Set(passedOver.map(({ ref }) => toCacheKey(ref)))].slice(0, MAX_NAMED_ROUTES);
+const describeSkippedRoutes = (referencingRoutes: readonly RouteCandidate[]): readonly string[] => {
+  const keys = [...new Set(referencingRoutes.map(({ ref }) => toCacheKey(ref)))].slice(0, MAX_NAMED_ROUTES);
   return keys.map((key) => {
-    const duplicates = passedOver.filter(({ ref }) => toCacheKey(ref) === key);
+    const duplicates = referencingRoutes.filter(({ ref }) => toCacheKey(ref) === key);
     const [hint] = listUnsupportedControllerHints(duplicates);
     if (hint !== undefined) return `${duplicates[0]?.ref.kind} ${duplicates[0]?.ref.name} ${hint.whose}`;
-    const words = duplicates.map((candidate) => `\`${formatRouteName(candidate)}\``).join(' or ');
-    return `${duplicates[0]?.ref.kind} ${duplicates[0]?.ref.name} references the Service, but nothing identifies it as ${words}`;
+    const routeNames = duplicates.map((candidate) => `\`${formatRouteName(candidate)}\``).join(' or ');
+    return `${duplicates[0]?.ref.kind} ${duplicates[0]?.ref.name} references the Service, but nothing identifies it as ${routeNames}`;
   });
 };
 
@@ -107,7 +107,7 @@ export const buildNoRouteFinding = async (
   cluster: Cluster,
   { routers, refused }: RouteSupport,
   service: StableService,
-  { unlisted, passedOver }: RouteCandidates,
+  { unlisted, referencingRoutes }: RouteCandidates,
   signal: AbortSignal,
 ): Promise<Finding> => {
   const [unsupportedRoutes, versionNotes, otherNamespaceRoutes] = await Promise.all([
@@ -126,8 +126,8 @@ export const buildNoRouteFinding = async (
   }
   const clauses = [`No route points to Service ${service.name}.`];
   if (unlisted !== null) clauses.push(unlisted);
-  clauses.push(...describeSkippedRoutes(passedOver), ...versionNotes);
-  const workarounds = [...new Set(listUnsupportedControllerHints(passedOver).map(({ wayOut }) => wayOut))];
+  clauses.push(...describeSkippedRoutes(referencingRoutes), ...versionNotes);
+  const workarounds = [...new Set(listUnsupportedControllerHints(referencingRoutes).map(({ wayOut }) => wayOut))];
   if (workarounds.length === 0)
     workarounds.push(
       'Set `route: KIND/NAME`.',

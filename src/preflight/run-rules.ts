@@ -31,16 +31,16 @@ export const runClusterChecks = async (
   const uniqueRefs = [...new Map(allRefs.map((ref) => [toCacheKey(ref), ref])).values()];
   const uncachedRefs = uniqueRefs.filter((ref) => !cache.lists.has(toCacheKey(ref)));
   const responses = await Promise.all(
-    uncachedRefs.map(async (ref) => ({ ref, answer: await listInServedVersion(cluster, ref, signal) })),
+    uncachedRefs.map(async (ref) => ({ ref, response: await listInServedVersion(cluster, ref, signal) })),
   );
   const lists = new Map<string, readonly KubeObject[]>();
   const unreadableLists: typeof responses = [];
-  for (const { ref, answer } of responses) {
+  for (const { ref, response } of responses) {
     const key = toCacheKey(ref);
-    if (answer.kind === 'ok') lists.set(key, answer.value);
+    if (response.kind === 'ok') lists.set(key, response.value);
     // A kind that the cluster does not serve has no objects.
-    else if (answer.kind === 'missing') lists.set(key, []);
-    else if (requiredKeys.has(key)) unreadableLists.push({ ref, answer });
+    else if (response.kind === 'missing') lists.set(key, []);
+    else if (requiredKeys.has(key)) unreadableLists.push({ ref, response });
   }
   const mergedCache = mergeCaches(cache, { objects: new Map(), lists });
   return [...checks.flatMap((check) => check.find(context, mergedCache)), ...reportUnreadableKinds(unreadableLists)];
@@ -67,13 +67,13 @@ const listInServedVersion = async (cluster: Cluster, ref: ListRef, signal: Abort
  * warning if a read failed for another reason, or if the canary could run outside stable's network policies.
  */
 const reportUnreadableKinds = (
-  unreadableLists: readonly { readonly ref: ListRef; readonly answer: ListResponse }[],
+  unreadableLists: readonly { readonly ref: ListRef; readonly response: ListResponse }[],
 ): readonly Finding[] => {
   if (unreadableLists.length === 0) return [];
   const kinds = [...new Set(unreadableLists.map(({ ref }) => ref.kind))].sort().join(', ');
-  const reasons = [...new Set(unreadableLists.map(({ answer }) => answer.kind))].sort().join(', ');
+  const reasons = [...new Set(unreadableLists.map(({ response }) => response.kind))].sort().join(', ');
   const isNote = unreadableLists.every(
-    ({ ref, answer }) => answer.kind === 'forbidden' && !ref.kind.endsWith('NetworkPolicy'),
+    ({ ref, response }) => response.kind === 'forbidden' && !ref.kind.endsWith('NetworkPolicy'),
   );
   return [
     createFinding(

@@ -101,8 +101,8 @@ const buildMissingReferenceFindings = async (
 };
 
 /**
- * The Secrets Store CSI driver creates a synced Secret only when a pod mounts its volume (secrets-store-csi-driver at 02f84b4,
- * docs/book/src/topics/sync-as-kubernetes-secret.md).
+ * The Secrets Store CSI driver creates a synced Secret only when a pod mounts its volume (secrets-store-csi-driver at
+ * 02f84b4, docs/book/src/topics/sync-as-kubernetes-secret.md).
  */
 const usesSecretsStoreCsi = (template: Json): boolean =>
   asArray(asRecord(asRecord(template)['spec'])['volumes']).some(

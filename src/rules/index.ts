@@ -22,8 +22,8 @@ import { verticalAutoscalerCheck } from './workload/vertical-autoscaler.ts';
 import { volumesCheck } from './workload/volumes.ts';
 
 /**
- * All pre-flight cluster checks, in the order in which their findings are reported. To add a check, create its file and
- * list it here.
+ * All pre-flight cluster checks, in the order in which their findings are reported. To add a check, create it with
+ * `defineRule` in a new file, and list it here.
  */
 export const CLUSTER_CHECKS: readonly ClusterCheck[] = [
   manifestCheck,

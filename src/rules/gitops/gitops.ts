@@ -8,7 +8,6 @@ import type { ManagingTool } from '../../kube/objects/owner.ts';
  * A segment of a router's field path, from which the GitOps ignore snippets are built. Its text comes from object names
  * and labels that Kubernetes has validated.
  */
-
 type FieldPathToken = { readonly kind: 'field' | 'entries' | 'entry'; readonly text: string };
 
 /**

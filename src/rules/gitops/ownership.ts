@@ -43,7 +43,7 @@ const listPromotedFieldPaths = ({ images, template }: Target): readonly FieldPat
   ]);
 };
 
-/** Returns the released workload if it is also the route, as a Knative Service is. Returns undefined for a Deployment. */
+/** Returns the released workload if it is also the route, as a Knative Service is, and otherwise undefined. */
 const findSelfRoutingWorkloadRef = (target: Target): ObjectRef | undefined =>
   getWorkloadKind(target).updatesStable ? undefined : target.routes[0];
 

@@ -109,12 +109,12 @@ export const checkEmptySelector = async (
   const diagnoses = await Promise.all(
     [...new Set([...newLabelMatchers, ...distinctMatchers])].map(async (matcher): Promise<SelectorDiagnosis> => {
       const remainingMatchers = requiredMatchers.filter((candidate) => candidate !== matcher);
-      const isOfStable = siblings.length > 0 || hasSeriesExisted(await seriesIndex.has(metric, remainingMatchers));
-      const unmatched = { metric, matcher, hasStableSeries: isOfStable };
+      const hasStableSeries = siblings.length > 0 || hasSeriesExisted(await seriesIndex.has(metric, remainingMatchers));
+      const unmatched = { metric, matcher, hasStableSeries };
       const labelPresence = newLabelMatchers.includes(matcher)
         ? await seriesIndex.has(metric, [buildLabelExistsMatcher(matcher)])
         : 'now';
-      if (!hasSeriesExisted(labelPresence) && (isOfStable || others.length > 0))
+      if (!hasSeriesExisted(labelPresence) && (hasStableSeries || others.length > 0))
         return {
           ...EMPTY_DIAGNOSIS,
           findings: [await buildUnknownLabelFinding(seriesIndex, emptySelector, unmatched, labelPresence)],
@@ -165,12 +165,12 @@ const checkLabelsOnlyOtherAppsUse = async (
         siblings.map(async ({ matchers }) => {
           const labelPresence = await seriesIndex.has(metric, [...matchers, buildLabelExistsMatcher(matcher)]);
           return {
-            has: labelPresence,
+            labelPresence,
             values: (labelPresence === 'now' ? await seriesIndex.values(metric, label, matchers) : null) ?? [],
           };
         }),
       );
-      if (stableLabelData.every(({ has }) => has === 'never')) {
+      if (stableLabelData.every(({ labelPresence }) => labelPresence === 'never')) {
         if (isFailureOnlyLabel(matcher)) return [];
         const availableLabelsText = await describeAvailableLabels(seriesIndex, emptySelector, metric);
         const message = `can never match: in ${formatMetricText(metric)}, only other apps' series have the label ${formatMetricText(label)}, and stable's do not.${availableLabelsText}`;

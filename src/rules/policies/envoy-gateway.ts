@@ -44,7 +44,7 @@ const selectPoliciesByTargetRef = (
   });
 
 /**
- * Selects the policies whose `buildScrapeTargetSelectors` match a route's labels. Gateways are not matched, because their labels
+ * Selects the policies whose `targetSelectors` match a route's labels. Gateways are not matched, because their labels
  * are not read.
  */
 const selectPoliciesByTargetSelector = (

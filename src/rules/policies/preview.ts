@@ -34,7 +34,7 @@ import { gatewayPoliciesCheck } from './services.ts';
 
 /** Policy kinds that can add authentication to a Gateway API route, in any served version. */
 const ROUTE_AUTH_POLICY_KINDS: readonly ResourceKind[] = [
-  // Envoy Gateway attaches these policies by `targetRefs` or `buildScrapeTargetSelectors`:
+  // Envoy Gateway attaches these policies by `targetRefs` or `targetSelectors`:
   // https://gateway.envoyproxy.io/v1.9/concepts/gateway_api_extensions/security-policy/
   defineResourceKind('gateway.envoyproxy.io/v1alpha1', 'SecurityPolicy', 'securitypolicies'),
   defineResourceKind('gateway.envoyproxy.io/v1alpha1', 'EnvoyExtensionPolicy', 'envoyextensionpolicies'),

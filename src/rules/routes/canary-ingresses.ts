@@ -21,10 +21,12 @@ import type { CheckContext, ReportFinding } from '../define-rule.ts';
 export const listClusterWideIngressReads = ({ router, routes }: Target): readonly ListRef[] =>
   router === 'nginx' ? routes.slice(0, 1).map((ref) => createListRef(ref, '')) : [];
 
-const listIngressHostPaths = (object: KubeObject): readonly { readonly place: string; readonly service: unknown }[] =>
+const listIngressHostPaths = (
+  object: KubeObject,
+): readonly { readonly hostAndPath: string; readonly service: unknown }[] =>
   (asBuiltInKind('Ingress', object).spec?.rules ?? []).flatMap(({ host, http }) =>
     (http?.paths ?? []).map(({ path, backend }) => ({
-      place: `${host || '*'}${path || '/'}`,
+      hostAndPath: `${host || '*'}${path || '/'}`,
       service: backend.service?.name,
     })),
   );
@@ -42,15 +44,17 @@ export const checkCanaryIngressesInOtherNamespaces = ({ cache, target }: CheckCo
     if (route === null) continue;
     const stableHostPaths = listIngressHostPaths(route)
       .filter(({ service }) => service === target.service)
-      .map(({ place }) => place);
+      .map(({ hostAndPath }) => hostAndPath);
     for (const canaryIngress of canaryIngresses) {
       if (readIngressClass(canaryIngress) !== readIngressClass(route)) continue;
-      const conflict = listIngressHostPaths(canaryIngress).find(({ place }) => stableHostPaths.includes(place));
+      const conflict = listIngressHostPaths(canaryIngress).find(({ hostAndPath }) =>
+        stableHostPaths.includes(hostAndPath),
+      );
       if (conflict === undefined) continue;
       const name = `Ingress ${canaryIngress.metadata.namespace}/${canaryIngress.metadata.name}`;
       report('nginx-canary-elsewhere', {
         where: formatObjectRef(ref),
-        message: `${formatObjectRef(ref)}: ${name} is already a canary for ${toSanitizedLine(conflict.place)}, and a rule can have only one.`,
+        message: `${formatObjectRef(ref)}: ${name} is already a canary for ${toSanitizedLine(conflict.hostAndPath)}, and a rule can have only one.`,
         advice: `Delete ${name}. The rollout creates its own canary Ingress.`,
         allow: 'canary-elsewhere',
       });
