@@ -1,28 +1,31 @@
 import { createFinding, type Finding } from '../findings/finding.ts';
-import { findCopiedKind, listCopyPermissions } from '../kube/objects/copied-kinds.ts';
 import {
   createObjectRef,
   DEPLOYMENT,
   getApiGroup,
-  type ObjectRef,
   type Permission,
   type ResourceKind,
 } from '../kube/objects/objects.ts';
 import {
   formatRoleAndBindingYaml,
   groupPermissionsByNamespace,
-  mergePermissions,
   splitPermissionsIntoTiers,
   toConditionalPermission,
 } from '../kube/objects/rbac.ts';
 import type { Target } from '../model/plan.ts';
 import type { Spec } from '../model/spec.ts';
 import type { AccessReviewRequest, Cluster } from '../ports/cluster.ts';
-import type { TrafficRouter } from '../ports/traffic-router.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import { findClosestName } from '../util/name-suggestions.ts';
 import { asRecord, asString } from '../util/shape.ts';
+import { ok, problem, type Result } from '../util/units.ts';
 import type { RouteSelection } from './find-route.ts';
+import {
+  listAutoscalerPermissions,
+  listPreviewPermissions,
+  listRoutePermissions,
+  listTargetPermissions,
+} from './target-permissions.ts';
 import { checkNamespaceExists } from './validate-namespace.ts';
 
 // Checks RBAC permissions, and prints the Role for missing ones.
@@ -55,22 +58,23 @@ export const checkRbacPermissions = async (
   }));
   const tiers = splitPermissionsIntoTiers(namespacedPermissions);
   const requiredResult = await findDeniedPermissions(cluster, tiers.required, namespace, signal);
-  if (!('denied' in requiredResult)) return [requiredResult.problem];
-  if (requiredResult.denied.length === 0 && !isDenied) return [];
+  if (!requiredResult.ok) return [requiredResult.problem];
+  const deniedRequired = requiredResult.value;
+  if (deniedRequired.length === 0 && !isDenied) return [];
   const conditionalResult = await findDeniedPermissions(cluster, tiers.conditional, namespace, signal);
-  if (!('denied' in conditionalResult)) return [conditionalResult.problem];
-  const reportedPermissions = requiredResult.denied.length === 0 ? conditionalResult.denied : requiredResult.denied;
+  if (!conditionalResult.ok) return [conditionalResult.problem];
+  const deniedConditional = conditionalResult.value;
+  const reportedPermissions = deniedRequired.length === 0 ? deniedConditional : deniedRequired;
   if (reportedPermissions.length === 0) return [];
   const user = await readAuthenticatedUser(cluster, signal);
   if (user === ANONYMOUS_USER) return [buildAnonymousUserFinding(cluster)];
   const countVerbsInNamespace = (namespaceName: string, permissionList: readonly Permission[]): number =>
     countVerbs(permissionList.filter((permission) => permission.namespace === namespaceName));
-  const fullyDeniedNamespaces = groupPermissionsByNamespace(requiredResult.denied, namespace)
+  const fullyDeniedNamespaces = groupPermissionsByNamespace(deniedRequired, namespace)
     .map(([namespaceName]) => namespaceName)
     .filter(
       (namespaceName) =>
-        countVerbsInNamespace(namespaceName, requiredResult.denied) ===
-        countVerbsInNamespace(namespaceName, tiers.required),
+        countVerbsInNamespace(namespaceName, deniedRequired) === countVerbsInNamespace(namespaceName, tiers.required),
     );
   const namespaceFindings = await Promise.all(
     fullyDeniedNamespaces.map((namespaceName) => checkWrongNamespace(cluster, namespaceName, user, signal)),
@@ -79,27 +83,26 @@ export const checkRbacPermissions = async (
     (namespaceFindings[fullyDeniedNamespaces.indexOf(permission.namespace)] ?? null) === null;
   // Credentials with no permissions in a namespace also lack the optional ones.
   const permissionsToGrant = [
-    ...requiredResult.denied,
-    ...conditionalResult.denied.map((permission) => ({
+    ...deniedRequired,
+    ...deniedConditional.map((permission) => ({
       ...toConditionalPermission(permission, permission.why),
       namespace: permission.namespace,
     })),
     ...namespacedPermissions.filter((permission) => fullyDeniedNamespaces.includes(permission.namespace)),
   ];
-  const roleFindings = reportedPermissions.some(hasValidNamespace)
-    ? [
-        buildMissingRbacFinding(
-          reportedPermissions.filter(hasValidNamespace),
-          permissionsToGrant.filter(hasValidNamespace),
-          namespace,
-          user,
-        ),
-      ]
-    : [];
   const wrongNamespaceFindings = namespaceFindings.filter((namespaceFinding) => namespaceFinding !== null);
+  const missingPermissions = reportedPermissions.filter(hasValidNamespace);
+  if (missingPermissions.length === 0) return wrongNamespaceFindings;
+  const roleFinding = buildMissingRbacFinding(
+    missingPermissions,
+    permissionsToGrant.filter(hasValidNamespace),
+    namespace,
+    user,
+  );
+  // The finding about the Deployment's namespace comes first, because the first error determines the reason code.
   return hasValidNamespace({ namespace })
-    ? [...roleFindings, ...wrongNamespaceFindings]
-    : [...wrongNamespaceFindings, ...roleFindings];
+    ? [roleFinding, ...wrongNamespaceFindings]
+    : [...wrongNamespaceFindings, roleFinding];
 };
 
 const countVerbs = (denied: readonly Permission[]): number => denied.reduce((sum, { verbs }) => sum + verbs.length, 0);
@@ -110,7 +113,7 @@ export const findDeniedPermissions = async (
   permissions: readonly Permission[],
   namespace: string,
   signal: AbortSignal,
-): Promise<{ readonly denied: readonly DeniedPermission[] } | { readonly problem: Finding }> => {
+): Promise<Result<readonly DeniedPermission[], Finding>> => {
   const accessReviews = permissions.flatMap((permission) =>
     permission.verbs.map((verb): AccessReviewRequest & { readonly permission: Permission } => ({
       permission,
@@ -123,20 +126,21 @@ export const findDeniedPermissions = async (
   );
   const response = await cluster.can(accessReviews, signal);
   if (response.kind !== 'ok') {
-    const problem = toApiErrorFinding(response, 'SelfSubjectAccessReview', cluster.server);
+    const apiFinding = toApiErrorFinding(response, 'SelfSubjectAccessReview', cluster.server);
     // Every Kubernetes API server serves SelfSubjectAccessReview, so a 404 means that the server address is wrong.
     const advice = `No Kubernetes API server was found at ${cluster.server}. Check \`server\` in the kubeconfig, including its path.`;
-    return { problem: response.kind === 'missing' ? { ...problem, advice } : problem };
+    return problem(response.kind === 'missing' ? { ...apiFinding, advice } : apiFinding);
   }
   const deniedReviews = accessReviews.filter((_, index) => response.value[index] !== true);
-  const denied = permissions.flatMap((permission): readonly DeniedPermission[] => {
+  const denied: DeniedPermission[] = [];
+  for (const permission of permissions) {
     const verbs = deniedReviews
       .filter((accessReview) => accessReview.permission === permission)
       .map(({ verb }) => verb);
     const { optional: _optional, ...requiredPart } = permission;
-    return verbs.length === 0 ? [] : [{ ...requiredPart, verbs, namespace: permission.namespace ?? namespace }];
-  });
-  return { denied };
+    if (verbs.length > 0) denied.push({ ...requiredPart, verbs, namespace: permission.namespace ?? namespace });
+  }
+  return ok(denied);
 };
 
 const buildAnonymousUserFinding = ({ server }: Cluster): Finding =>
@@ -215,93 +219,12 @@ const buildMissingRbacFinding = (
   );
 };
 
-/**
- * A router permission with only the `list` verb is needed just for route discovery. See `TrafficRouter.permissions`.
- */
-const isDiscoveryOnlyPermission = ({ verbs }: Permission): boolean => verbs.every((verb) => verb === 'list');
-
-/**
- * Lists the router's RBAC permissions for the route kinds in `routePrefixes`. The `list` permission is included only
- * for discovered routes, because named routes do not need it.
- */
-export const listRoutePermissions = (
-  { kinds, permissions }: TrafficRouter,
-  routePrefixes: readonly string[],
-  isRouteDiscovered: boolean,
-): readonly Permission[] =>
-  permissions.filter((permission) => {
-    const matchingKinds = kinds.filter(
-      (kind) => kind.plural === permission.resource && getApiGroup(kind) === permission.group,
-    );
-    if (matchingKinds.length === 0) return true;
-    const isChosen = matchingKinds.some(({ aliases }) => aliases.some((alias) => routePrefixes.includes(alias)));
-    return isChosen && (isRouteDiscovered || !isDiscoveryOnlyPermission(permission));
-  });
-
-/** The router's permissions for the routes that `route` names, each in its own namespace. */
-export const listNamedRoutePermissions = (router: TrafficRouter, choice: Spec['route']): readonly Permission[] => {
-  if (choice?.kind !== 'objects') return listRoutePermissions(router, [], false);
-  const sharedPermissions = listRoutePermissions(router, [], false);
-  const byNamespace = Map.groupBy(choice.routes, ({ namespace }) => namespace);
-  return [...byNamespace].flatMap(([namespace, routes]) =>
-    listRoutePermissions(
-      router,
-      routes.map(({ kind }) => kind),
-      false,
-    ).map((permission) =>
-      namespace === undefined || sharedPermissions.includes(permission) ? permission : { ...permission, namespace },
-    ),
-  );
-};
-
-/** Lists the RBAC permissions to create and delete preview routes, if `preview` or `match` is set. */
-export const listPreviewPermissions = (
-  { preview, match }: Pick<Spec, 'preview' | 'match'>,
-  router: TrafficRouter,
-  routePrefixes: readonly string[],
-): readonly Permission[] =>
-  (match ?? preview) === undefined || router.preview === undefined
-    ? []
-    : listRoutePermissions({ ...router, permissions: router.preview.permissions }, routePrefixes, false);
-
 interface TargetRbacInput {
   readonly spec: Pick<Spec, 'route' | 'preview' | 'match'>;
   readonly cluster: Cluster;
   readonly namespace: string;
   readonly signal: AbortSignal;
 }
-
-const AUTOSCALER_KINDS = ['HorizontalPodAutoscaler', 'ScaledObject'];
-
-const buildPermission = (ref: ObjectRef, verbs: readonly string[], why: string): Permission => ({
-  group: getApiGroup(ref),
-  resource: ref.plural,
-  verbs,
-  why,
-});
-
-/** Lists the RBAC permissions that become required if stable has an autoscaler. They are otherwise optional. */
-const listAutoscalerPermissions = ({ autoscaler, companions }: Target): readonly Permission[] =>
-  mergePermissions([
-    ...(autoscaler === null
-      ? []
-      : [buildPermission(autoscaler.ref, ['get', 'patch'], "pin stable's autoscaler during the rollout")]),
-    ...companions
-      .filter(({ ref }) => AUTOSCALER_KINDS.includes(ref.kind))
-      .map(({ ref }) =>
-        buildPermission(ref, ['get', 'create', 'patch', 'delete'], "create and delete the canary's autoscaler"),
-      ),
-  ]);
-
-/** Lists the RBAC permissions to create and delete the canary's copies of policies and other resources. */
-const listCopiedResourcePermissions = ({ companions }: Target): readonly Permission[] =>
-  listCopyPermissions([...new Set(companions.flatMap(({ ref }) => findCopiedKind(ref) ?? []))]);
-
-/** The permissions for stable's autoscaler and for the canary's copies of policies. */
-export const listTargetPermissions = (target: Target): readonly Permission[] => [
-  ...listAutoscalerPermissions(target),
-  ...listCopiedResourcePermissions(target),
-];
 
 /** Checks the permissions that stable's autoscaler requires. Returns one finding, with a Role. */
 export const checkAutoscalerRbac = async (
@@ -311,16 +234,16 @@ export const checkAutoscalerRbac = async (
 ): Promise<readonly Finding[]> => {
   const { namespace, deployment } = target;
   const result = await findDeniedPermissions(cluster, listAutoscalerPermissions(target), namespace, signal);
-  if (!('denied' in result)) return [result.problem];
-  const [first] = result.denied;
+  if (!result.ok) return [result.problem];
+  const [first] = result.value;
   if (first === undefined) return [];
-  const names = result.denied.map(({ verbs, resource }) => `${resource}: ${verbs.join(', ')}`).join('; ');
+  const names = result.value.map(({ verbs, resource }) => `${resource}: ${verbs.join(', ')}`).join('; ');
   return [
     createFinding(
       'rbac-autoscaler',
       first.resource,
       `Deployment ${namespace}/${deployment} has an autoscaler, which could scale stable down during the rollout. Missing RBAC permissions in namespace ${namespace} on ${names}.`,
-      `${APPLY_ROLE_ADVICE}\n${formatRoleAndBindingYaml(result.denied, namespace, await readAuthenticatedUser(cluster, signal))}`,
+      `${APPLY_ROLE_ADVICE}\n${formatRoleAndBindingYaml(result.value, namespace, await readAuthenticatedUser(cluster, signal))}`,
     ),
   ];
 };
@@ -331,17 +254,16 @@ export const checkTargetRbac = async (
   target: Target,
   permissions: readonly Permission[],
   { router, words }: Pick<RouteSelection, 'router' | 'words'>,
-): Promise<{ readonly findings: readonly Finding[]; readonly needed: readonly Permission[] }> => {
-  const routeRbac = [
-    ...(spec.route === null ? listRoutePermissions(router, words, true) : []),
-    ...listPreviewPermissions(spec, router, words),
-  ];
+): Promise<{ readonly findings: readonly Finding[]; readonly permissions: readonly Permission[] }> => {
+  const routeRbac: Permission[] = [];
+  if (spec.route === null) routeRbac.push(...listRoutePermissions(router, words, true));
+  routeRbac.push(...listPreviewPermissions(spec, router, words));
   const neededPermissions = [...permissions, ...routeRbac, ...listTargetPermissions(target)];
   const findingLists = await Promise.all([
     routeRbac.length === 0 ? [] : checkRbacPermissions(cluster, routeRbac, namespace, signal),
     checkAutoscalerRbac(cluster, target, signal),
   ]);
-  return { findings: findingLists.flat(), needed: neededPermissions };
+  return { findings: findingLists.flat(), permissions: neededPermissions };
 };
 
 const SELF_SUBJECT_REVIEW: ResourceKind = {

@@ -1,6 +1,8 @@
+// Copies stable's metrics Services and monitors for the canary, if the cluster accepts the copies.
+
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { asBuiltInKind } from '../kube/objects/built-in.ts';
-import { COPIED_RESOURCE_KINDS, listCopyPermissions, MONITOR_KINDS } from '../kube/objects/copied-kinds.ts';
+import { COPIED_RESOURCE_KINDS, MONITOR_KINDS } from '../kube/objects/copied-kinds.ts';
 import { createFencingGuard } from '../kube/objects/fencing-tokens.ts';
 import {
   createListRef,
@@ -13,13 +15,12 @@ import {
 } from '../kube/objects/objects.ts';
 import { parseResourceQuantity } from '../kube/objects/quantity.ts';
 import type { CopiedResource, Target } from '../model/plan.ts';
-import { COPIED_KINDS, type CopiedKind, type Spec } from '../model/spec.ts';
+import type { Spec } from '../model/spec.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
 import type { Workload, WorkloadRequest } from '../ports/workload.ts';
 import { mergeCaches, readObjectsIntoCache } from '../rollout/reconciler/observe.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import { DRY_RUN_TOKEN } from './dry-run.ts';
-import { findDeniedPermissions } from './rbac.ts';
 
 interface CopiesInput {
   readonly spec: Pick<Spec, 'metrics'>;
@@ -41,10 +42,11 @@ const withMonitorsAndQuotas = async (
     createListRef(type, namespace),
   );
   const readResults = await Promise.all(refs.map((ref) => readObjectsIntoCache(cluster, [ref], signal)));
-  return readResults.reduce(
-    (merged, readResult) => (readResult.kind === 'read' ? mergeCaches(readResult.cache, merged) : merged),
-    discoveryCache,
-  );
+  let cache = discoveryCache;
+  for (const readResult of readResults) {
+    if (readResult.kind === 'read') cache = mergeCaches(readResult.cache, cache);
+  }
+  return cache;
 };
 
 const countRemainingServiceQuota = (quota: KubeObject, existingCount: number): number => {
@@ -90,9 +92,7 @@ const dryRunScrapeCopies = async (
   const writes = workload.plan(cache, { ...target, companions }, { kind: 'companions' }, guard);
   if (!writes.ok) return writes.problem;
   const responses = await Promise.all(writes.value.map((request) => cluster.send(request, { dryRun: true, signal })));
-  const [rejection] = responses.flatMap((response) =>
-    response.kind !== 'ok' && isDefiniteRejection(response) ? [response] : [],
-  );
+  const rejection = responses.filter((response) => response.kind !== 'ok').find(isDefiniteRejection);
   return rejection === undefined ? null : toApiErrorFinding(rejection, '', cluster.server).message;
 };
 
@@ -112,64 +112,10 @@ export const withScrapeTargetCopies = async (
   const cache = await withMonitorsAndQuotas(input, discoveryCache, target.namespace);
   const copies = workload.scrapedCopies?.(cache, request, target) ?? [];
   if (copies.length === 0) return { target, findings: [] };
-  const reason =
-    explainServiceQuotaShortage(cache, target, copies) ?? (await dryRunScrapeCopies(input, cache, target, copies));
+  let reason = explainServiceQuotaShortage(cache, target, copies);
+  if (reason === null) reason = await dryRunScrapeCopies(input, cache, target, copies);
   if (reason === null) return { target: { ...target, companions: [...target.companions, ...copies] }, findings: [] };
   const where = copies.map(({ ref }) => formatObjectRef(ref)).join(', ');
   const message = `Cannot create ${where}, which is needed to scrape the canary: ${reason}`;
   return { target, findings: [createFinding('scrape-copy-refused', where, message)] };
-};
-
-// The functions below choose the policies to copy for the canary when `copy` does not list them.
-
-/**
- * These kinds are copied only if `copy` lists them. Only one router reads them, so other users should not need the
- * permission to list them.
- */
-const OPT_IN_COPY_KINDS: readonly CopiedKind[] = ['ApisixUpstream'];
-
-/** True if the namespace has objects of this kind, and RBAC allows creating and deleting copies. */
-const canCopyKind = async (
-  cluster: Cluster,
-  kind: CopiedKind,
-  namespace: string,
-  signal: AbortSignal,
-): Promise<boolean> => {
-  const response = await cluster.list(createListRef(COPIED_RESOURCE_KINDS[kind], namespace), signal);
-  if (response.kind !== 'ok' || response.value.length === 0) return false;
-  const rbacResult = await findDeniedPermissions(cluster, listCopyPermissions([kind]), namespace, signal);
-  return 'denied' in rbacResult && rbacResult.denied.length === 0;
-};
-
-/**
- * Adds the policy kinds that are copied by default, because a policy that covers only stable would otherwise reject the
- * release. Objects in `allow` are not copied. Kinds without RBAC permissions are left to the cluster checks.
- */
-export const withDefaultPolicyCopies = async (
-  cluster: Cluster,
-  request: WorkloadRequest,
-  allow: readonly string[],
-  signal: AbortSignal,
-): Promise<WorkloadRequest> => {
-  const kinds = listKindsCopiedByDefault(request);
-  const copyableFlags = await Promise.all(kinds.map((kind) => canCopyKind(cluster, kind, request.namespace, signal)));
-  return withCopiedKinds(
-    request,
-    kinds.filter((_, index) => copyableFlags[index]),
-    allow,
-  );
-};
-
-export const listKindsCopiedByDefault = ({ copy }: WorkloadRequest): readonly CopiedKind[] =>
-  COPIED_KINDS.filter((kind) => !copy.includes(kind) && !OPT_IN_COPY_KINDS.includes(kind));
-
-export const withCopiedKinds = (
-  request: WorkloadRequest,
-  kinds: readonly CopiedKind[],
-  allow: readonly string[],
-): WorkloadRequest => {
-  const excludedObjects = allow.filter((entry) =>
-    kinds.some((kind) => entry.startsWith(`${COPIED_RESOURCE_KINDS[kind].kind}/`)),
-  );
-  return { ...request, copy: [...request.copy, ...kinds], left: excludedObjects };
 };

@@ -1,7 +1,8 @@
 import type { ClusterCheck } from '../ports/rule.ts';
-import { gitopsCheck } from './gitops/gitops.ts';
-import { disruptionBudgetsCheck, monitorsCheck, networkPoliciesCheck } from './policies/copied.ts';
+import { gitopsCheck } from './gitops/ownership.ts';
+import { disruptionBudgetsCheck, networkPoliciesCheck } from './policies/copied.ts';
 import { meshPoliciesCheck } from './policies/mesh.ts';
+import { monitorsCheck } from './policies/monitors.ts';
 import { networkPluginsCheck } from './policies/network-plugins.ts';
 import { previewPoliciesCheck } from './policies/preview.ts';
 import { gatewayPoliciesCheck } from './policies/services.ts';
@@ -21,8 +22,8 @@ import { verticalAutoscalerCheck } from './workload/vertical-autoscaler.ts';
 import { volumesCheck } from './workload/volumes.ts';
 
 /**
- * All pre-flight cluster checks, in the order in which their findings are reported. To add a check, create its file and
- * list it here.
+ * All pre-flight cluster checks, in the order in which their findings are reported. To add a check, create it with
+ * `defineRule` in a new file, and list it here.
  */
 export const CLUSTER_CHECKS: readonly ClusterCheck[] = [
   manifestCheck,

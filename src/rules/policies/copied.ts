@@ -1,268 +1,31 @@
-// Reports NetworkPolicies, PodDisruptionBudgets and monitors of stable that are not copied for the canary. Also reports
-// monitors that miss the canary's pods, or that label its series so that a query misses them.
+// Reports policies of stable that do not cover the canary and are not copied for it.
 
 import type { RuleId } from '../../findings/catalog/index.ts';
-import { createFinding, type Finding } from '../../findings/finding.ts';
-import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
-import { withRollbackRisk } from '../../findings/rollback-risk.ts';
-import { COPIED_RESOURCE_KINDS, MONITOR_KINDS } from '../../kube/objects/copied-kinds.ts';
-import {
-  createListRef,
-  formatObjectRef,
-  getCachedList,
-  type KubeObject,
-  type ObjectCache,
-  SERVICE,
-} from '../../kube/objects/objects.ts';
+import { COPIED_RESOURCE_KINDS } from '../../kube/objects/copied-kinds.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { Target } from '../../model/plan.ts';
-import type { ConfiguredMetric, CopiedKind } from '../../model/spec.ts';
-import { getWorkloadKind } from '../../model/workload-kind.ts';
-import type { ClusterCheck, RuleContext } from '../../ports/rule.ts';
-import { asArray, asRecord, asString } from '../../util/shape.ts';
+import type { CopiedKind } from '../../model/spec.ts';
 import {
   buildPeerPolicyRef,
   buildPolicyCopyRef,
   type CoverageTargets,
-  getPolicyCoverage,
   listCanaryOnlyNetworkPolicies,
   listPoliciesMissingCanaryPeer,
   listPoliciesToCopy,
 } from '../../workloads/deployment/canary/copied-policies.ts';
 import {
-  buildMetricsServiceCopyRef,
-  findStableOnlyMetricsServices,
-  isObjectNameTaken,
-  listMonitorsToCopy,
-  type MetricsService,
-  PROMETHEUS_SCRAPE_ANNOTATION,
-} from '../../workloads/deployment/canary/metrics-services.ts';
-import {
   getNetworkPolicyDirections,
   networkPolicySelectsPods,
 } from '../../workloads/deployment/canary/network-policies.ts';
-import { findVersionDeployment } from '../../workloads/deployment/canary/version-objects.ts';
-import { asRecordArray } from '../../workloads/deployment/read/shape.ts';
+import { type CheckContext, defineRule, getListedObjects, type ReportFinding } from '../define-rule.ts';
 import {
-  buildOptionalListPermission,
-  buildPolicyMismatchFinding,
-  buildSingleVersionPolicyFinding,
+  describeSingleVersionPolicy,
   formatCopyPermissionAdvice,
   getCoverageTargets,
   isPlannedCopy,
+  type PolicyMismatch,
+  reportPolicyMismatch,
 } from './mismatch.ts';
-
-const listMetricsServices = (cache: ObjectCache, target: Target): readonly MetricsService[] => {
-  const stable = findVersionDeployment(cache, target, 'stable');
-  const existingCanary =
-    getWorkloadKind(target).canary !== 'borrowed' ? null : findVersionDeployment(cache, target, 'canary');
-  return stable === null ? [] : findStableOnlyMetricsServices(cache, target, stable, existingCanary);
-};
-
-/** Explains why a metrics Service cannot be copied for the canary. API server rejections are left to the dry run. */
-const explainServiceCopyObstacles = (
-  metricsService: MetricsService,
-  cache: ObjectCache,
-  { namespace, companions }: Target,
-): readonly string[] => {
-  const ref = buildMetricsServiceCopyRef(metricsService.service, namespace);
-  if (isObjectNameTaken(cache, ref))
-    return [`Rename or delete ${formatObjectRef(ref)}, because the canary's copy needs that name.`];
-  return listMonitorsToCopy(metricsService, namespace, companions).map(
-    ({ kind, object }) =>
-      `${kind} ${object.metadata.name} selects labels that a copied Service does not have, so it must be copied too. \`copy: ${kind}\` prints the Role for that.`,
-  );
-};
-
-const ALTERNATIVE_SCRAPE_ADVICE =
-  'scrape the pods with a PodMonitor instead, or let the action read them with `scrape`. Router metrics are not affected.';
-
-/**
- * Helm charts often have a separate Service for the metrics port, with its own monitor. Unless that Service is copied,
- * the canary is not scraped.
- */
-const checkMetricsServiceMonitors = ({ target, spec }: RuleContext, cache: ObjectCache): readonly Finding[] => {
-  const { namespace } = target;
-  const metricsServices = spec.metrics.length === 0 ? [] : listMetricsServices(cache, target);
-  const uncopiedService = metricsServices.find(
-    ({ service }) => !isPlannedCopy(target, buildMetricsServiceCopyRef(service, namespace)),
-  );
-  if (uncopiedService === undefined) return [];
-  const [monitor] = uncopiedService.monitors;
-  const { name } = uncopiedService.service.metadata;
-  const where =
-    monitor === undefined
-      ? `Service ${namespace}/${name}`
-      : `${monitor.kind} ${namespace}/${monitor.object.metadata.name}`;
-  const scraperText = monitor === undefined ? `The scrape job for annotation ${PROMETHEUS_SCRAPE_ANNOTATION}` : where;
-  const message = `${scraperText} discovers stable's pods through Service ${name}, which does not select the canary's pods. The canary would not be scraped, and a metric that depends on it would end the release with \`metric-no-data\`.`;
-  const [obstacle] = metricsServices.flatMap((metricsService) =>
-    explainServiceCopyObstacles(metricsService, cache, target),
-  );
-  const advice =
-    obstacle === undefined ? ALTERNATIVE_SCRAPE_ADVICE : `${obstacle} Alternatively, ${ALTERNATIVE_SCRAPE_ADVICE}`;
-  return [withRollbackRisk(createFinding('monitor-second-service', where, message, advice), 'no-series')];
-};
-
-/**
- * Lists the series labels that hold the name of the scraped Service: always `service`, and `job` unless the Service has
- * the label named by `jobLabel` (prometheus-operator@0022663, generateServiceMonitorConfig in
- * pkg/prometheus/promcfg.go). Returns none if the monitor uses relabeling or `honorLabels`.
- */
-const listLabelsHoldingServiceName = (
-  monitor: KubeObject,
-  serviceLabels: Readonly<Record<string, string>>,
-): readonly string[] => {
-  const spec = asRecord(monitor['spec']);
-  const hasNoRelabeling = asRecordArray(spec['endpoints']).every(
-    ({ honorLabels, relabelings, metricRelabelings }) =>
-      honorLabels !== true && asRecordArray(relabelings).length + asRecordArray(metricRelabelings).length === 0,
-  );
-  if (!hasNoRelabeling) return [];
-  return Object.hasOwn(serviceLabels, asString(spec['jobLabel']) ?? '') ? ['service'] : ['job', 'service'];
-};
-
-const listPromqlExpressions = (metric: ConfiguredMetric): readonly string[] => {
-  if (metric.kind === 'preset' || metric.store !== undefined || metric.endpoint !== undefined) return [];
-  if (metric.kind === 'counted') return [metric.requests, metric.failures];
-  return [metric.kind === 'latency' ? metric.histogram : metric.query];
-};
-
-interface QueryMatcher {
-  readonly label: string;
-  /** The matcher's value. A placeholder is written as `<service>`. */
-  readonly value: string;
-  readonly text: string;
-  readonly hasPodsMatcher: boolean;
-}
-
-const extractLabelMatchers = (promql: string): readonly QueryMatcher[] =>
-  (promql.replace(/\{\{\s*(\w+)\s*\}\}/g, '<$1>').match(/\{[^{}]*\}/g) ?? []).flatMap((selector) =>
-    [...selector.matchAll(/[{,]\s*((\w+)\s*=~?\s*["']([\w-]+|<\w+>)["'])/g)].map(
-      ([, text = '', label = '', value = '']) => ({
-        label,
-        value,
-        text: text.replace(/<(\w+)>/, '{{$1}}'),
-        hasPodsMatcher: selector.includes('<pods>'),
-      }),
-    ),
-  );
-
-/** A Service of stable that ServiceMonitors select, and the name of the canary's copy of that Service. */
-interface MonitoredService {
-  readonly name: string;
-  readonly copy: string;
-  readonly labels: Readonly<Record<string, string>>;
-  readonly monitors: readonly KubeObject[];
-}
-
-const listMonitoredRouteServices = (cache: ObjectCache, target: Target): readonly MonitoredService[] => {
-  const coverage = getCoverageTargets(cache, target);
-  if (coverage?.services == null || coverage.hosts === null) return [];
-  const monitors = getCachedList(cache, createListRef(COPIED_RESOURCE_KINDS.ServiceMonitor, target.namespace)).filter(
-    (monitor) => getPolicyCoverage('ServiceMonitor', monitor, coverage) !== 'neither',
-  );
-  return [{ name: coverage.hosts.stable, copy: coverage.hosts.canary, labels: coverage.services.stable, monitors }];
-};
-
-const listMonitoredMetricsServices = (cache: ObjectCache, target: Target): readonly MonitoredService[] =>
-  listMetricsServices(cache, target).flatMap(({ service, monitors }) => {
-    const ref = buildMetricsServiceCopyRef(service, target.namespace);
-    const { name, labels = {} } = service.metadata;
-    const serviceMonitors = monitors.filter(({ kind }) => kind === 'ServiceMonitor').map(({ object }) => object);
-    return isPlannedCopy(target, ref) ? [{ name, copy: ref.name, labels, monitors: serviceMonitors }] : [];
-  });
-
-/**
- * Reports a matcher that hardcodes stable's Service name. Only selectors with `{{pods}}` are checked, because others
- * may intentionally read stable for both versions.
- */
-const checkHardcodedServiceName = (
-  { target, spec }: RuleContext,
-  metric: ConfiguredMetric,
-  monitoredService: MonitoredService,
-): readonly Finding[] => {
-  const { name, copy, labels, monitors } = monitoredService;
-  const [monitor] = monitors;
-  const holdsServiceName = (label: string): boolean =>
-    monitors.every((serviceMonitor) => listLabelsHoldingServiceName(serviceMonitor, labels).includes(label));
-  const matcher = listPromqlExpressions(metric)
-    .flatMap(extractLabelMatchers)
-    .find(({ label, value, hasPodsMatcher }) => hasPodsMatcher && value === name && holdsServiceName(label));
-  if (monitor === undefined || matcher === undefined) return [];
-  const affectsVerdict = !metric.dryRun && spec.judgement.mode !== 'dry-run' && metric.onNoData !== 'ignore';
-  // Only a `query` metric is rejected. Counters may also be scraped directly from the pods, without a monitor's labels.
-  const isError = metric.kind === 'measured' && affectsVerdict && spec.command !== 'rollback';
-  const suggestion = name === target.service ? '="{{service}}"' : `=~"${name}|${copy}"`;
-  const noSeriesFinding = createFinding(
-    'monitor-label-selects-stable',
-    `metric "${metric.name}"`,
-    `Metric "${metric.name}" would find no canary series, because \`${matcher.text}\` selects only stable. ServiceMonitor ${target.namespace}/${monitor.metadata.name} labels series with their Service name, and the canary's Service is ${copy}.`,
-    `Remove that matcher, since \`{{pods}}\` already selects the version, or use \`${matcher.label}${suggestion}\`.`,
-    isError ? { allow: METRIC_ALLOWANCES.unseen } : { severity: 'warning' },
-  );
-  return [affectsVerdict ? withRollbackRisk(noSeriesFinding, 'no-series') : noSeriesFinding];
-};
-
-/**
- * Lists the series labels that a ServiceMonitor copies from the Service's labels, through `jobLabel` and
- * `targetLabels`.
- */
-const listLabelsCopiedFromService = ({
-  labels,
-  monitors,
-}: MonitoredService): readonly (readonly [label: string, value: string | undefined])[] =>
-  monitors.flatMap((monitor) => {
-    const { jobLabel, targetLabels } = asRecord(monitor['spec']);
-    const keys = asArray(targetLabels).flatMap((key) => asString(key) ?? []);
-    return [
-      ['job', labels[asString(jobLabel) ?? '']] as const,
-      ...keys.map((key) => [key.replace(/\W/g, '_'), labels[key]] as const),
-    ];
-  });
-
-/**
- * Reports a matcher on a label that the canary's Service shares with stable's. The copy must keep the labels, or no
- * monitor would select it. This is only a warning, because the series may come from another scrape target.
- */
-const checkSharedServiceLabel = (
-  { target }: RuleContext,
-  metric: ConfiguredMetric,
-  monitoredService: MonitoredService,
-): readonly Finding[] => {
-  const stableNames = new Map([
-    ['<service>', target.service],
-    ['<deployment>', target.deployment],
-  ]);
-  const matcher = listPromqlExpressions(metric)
-    .flatMap(extractLabelMatchers)
-    .find(({ label, value }) =>
-      listLabelsCopiedFromService(monitoredService).some(
-        ([key, serviceValue]) => key === label && serviceValue !== undefined && serviceValue === stableNames.get(value),
-      ),
-    );
-  if (matcher === undefined) return [];
-  return [
-    createFinding(
-      'monitor-label-shared',
-      `metric "${metric.name}"`,
-      `Metric "${metric.name}" would count the canary's series as stable's, because of \`${matcher.text}\`. They get that label from Service ${monitoredService.copy}, which has the same labels as ${monitoredService.name}.`,
-      'Select by `pod=~"{{pods}}"` instead.',
-    ),
-  ];
-};
-
-/**
- * Reports metrics that would miss the canary's series or count them as stable's. Such a metric has data for stable, so
- * no other check notices before the canary gets traffic.
- */
-const checkMetricsAgainstMonitorLabels = (context: RuleContext, cache: ObjectCache): readonly Finding[] => {
-  const metricsServices = listMonitoredMetricsServices(cache, context.target);
-  const monitoredServices = [...listMonitoredRouteServices(cache, context.target), ...metricsServices];
-  return context.spec.metrics.flatMap((metric) => [
-    ...monitoredServices.flatMap((service) => checkHardcodedServiceName(context, metric, service)),
-    ...metricsServices.flatMap((service) => checkSharedServiceLabel(context, metric, service)),
-  ]);
-};
 
 type ConsequenceDescriber = (
   policy: KubeObject,
@@ -276,18 +39,17 @@ type ConsequenceDescriber = (
  * policy selects the canary, and otherwise limited to that policy's rules.
  */
 const describeNetworkPolicyGap: ConsequenceDescriber = (policy, policies, { pods }, { deployment }) => {
-  const others = policies.filter((other) => other !== policy && networkPolicySelectsPods(other, pods.canary));
-  const isCanaryIsolated = (direction: 'ingress' | 'egress'): boolean =>
-    others.some((other) => getNetworkPolicyDirections(other).includes(direction));
-  const texts = getNetworkPolicyDirections(policy).map((direction) =>
-    direction === 'ingress'
-      ? isCanaryIsolated(direction)
+  const canaryPolicies = policies.filter((other) => other !== policy && networkPolicySelectsPods(other, pods.canary));
+  const texts = getNetworkPolicyDirections(policy).map((direction) => {
+    const isCanaryIsolated = canaryPolicies.some((other) => getNetworkPolicyDirections(other).includes(direction));
+    if (direction === 'ingress')
+      return isCanaryIsolated
         ? `clients that can reach ${deployment} could not reach the canary`
-        : 'ingress to the canary would be unrestricted'
-      : isCanaryIsolated(direction)
-        ? `the canary could not reach the destinations that ${deployment} can`
-        : 'egress from the canary would be unrestricted',
-  );
+        : 'ingress to the canary would be unrestricted';
+    return isCanaryIsolated
+      ? `the canary could not reach the destinations that ${deployment} can`
+      : 'egress from the canary would be unrestricted';
+  });
   return texts.join(', and ') || 'the two versions would run under different policies';
 };
 
@@ -311,27 +73,27 @@ const CONSEQUENCE_BY_KIND: Partial<Readonly<Record<CopiedKind, ConsequenceDescri
 };
 
 const checkNetworkPolicyPeers = (
-  target: Target,
+  { target }: CheckContext,
+  report: ReportFinding,
   policies: readonly KubeObject[],
   coverage: CoverageTargets,
-): readonly Finding[] =>
-  listPoliciesMissingCanaryPeer(policies, coverage)
-    .filter(({ policy }) => !isPlannedCopy(target, buildPeerPolicyRef(policy, target.namespace)))
-    .map(({ policy, missing }) =>
-      buildPolicyMismatchFinding('network-policy-peer-mismatch', target, {
-        kind: 'NetworkPolicy',
-        name: policy.metadata.name,
-        fact: `allows the pods of Deployment ${target.deployment} but not the canary's`,
-        consequence: missing
-          .map(({ direction }) =>
-            direction === 'ingress'
-              ? `the canary could not reach the pods that the policy protects, while ${target.deployment} can`
-              : `the pods that the policy restricts could reach ${target.deployment} but not the canary`,
-          )
-          .join(', and '),
-        advice: formatCopyPermissionAdvice('NetworkPolicy'),
-      }),
+): void => {
+  for (const { policy, missing } of listPoliciesMissingCanaryPeer(policies, coverage)) {
+    if (isPlannedCopy(target, buildPeerPolicyRef(policy, target.namespace))) continue;
+    const consequences = missing.map(({ direction }) =>
+      direction === 'ingress'
+        ? `the canary could not reach the pods that the policy protects, while ${target.deployment} can`
+        : `the pods that the policy restricts could reach ${target.deployment} but not the canary`,
     );
+    reportPolicyMismatch(report, 'network-policy-peer-mismatch', target, {
+      kind: 'NetworkPolicy',
+      name: policy.metadata.name,
+      fact: `allows the pods of Deployment ${target.deployment} but not the canary's`,
+      consequence: consequences.join(', and '),
+      advice: formatCopyPermissionAdvice('NetworkPolicy'),
+    });
+  }
+};
 
 /** The message wording for kinds that select a Service rather than pods. */
 const SERVICE_SELECTION_PHRASES: Partial<Readonly<Record<CopiedKind, string>>> = {
@@ -340,105 +102,50 @@ const SERVICE_SELECTION_PHRASES: Partial<Readonly<Record<CopiedKind, string>>> =
   DestinationRule: 'applies to the host of Service',
 };
 
-const buildMissingCopyFinding = (
-  rule: RuleId,
-  kind: CopiedKind,
-  name: string,
-  target: Target,
-  consequence: string,
-): Finding => {
+const describeMissingCopy = (target: Target, kind: CopiedKind, name: string, consequence: string): PolicyMismatch => {
   const verb = SERVICE_SELECTION_PHRASES[kind];
-  if (verb === undefined) return buildSingleVersionPolicyFinding(rule, target, kind, name, 'stable', consequence);
+  if (verb === undefined) return describeSingleVersionPolicy(target, kind, name, 'stable', consequence);
   const fact = `${verb} ${target.service ?? ''} but not the canary's`;
-  return buildPolicyMismatchFinding(rule, target, {
-    kind,
-    name,
-    fact,
-    consequence,
-    advice: formatCopyPermissionAdvice(kind),
-  });
+  return { kind, name, fact, consequence, advice: formatCopyPermissionAdvice(kind) };
 };
 
 /** Reports objects of this kind that cover only one version and are not copied for the other. */
 export const checkPoliciesCoverBothVersions = (
+  context: CheckContext,
+  report: ReportFinding,
   rule: RuleId,
   kind: CopiedKind,
-  target: Target,
-  cache: ObjectCache,
-): readonly Finding[] => {
+): void => {
+  const { cache, target } = context;
   const coverage = getCoverageTargets(cache, target);
-  if (coverage === null) return [];
-  const objects = getCachedList(cache, createListRef(COPIED_RESOURCE_KINDS[kind], target.namespace));
-  const missingCopyFindings = listPoliciesToCopy(kind, objects, coverage)
-    .filter((object) => !isPlannedCopy(target, buildPolicyCopyRef(kind, object, coverage)))
-    .map((object) =>
-      buildMissingCopyFinding(
-        rule,
-        kind,
-        object.metadata.name,
-        target,
-        CONSEQUENCE_BY_KIND[kind]?.(object, objects, coverage, target) ?? '',
-      ),
-    );
-  if (kind !== 'NetworkPolicy') return missingCopyFindings;
-  const canaryOnlyFindings = listCanaryOnlyNetworkPolicies(objects, coverage).map((object) =>
-    buildSingleVersionPolicyFinding(rule, target, kind, object.metadata.name, 'canary', ''),
-  );
-  return [...missingCopyFindings, ...canaryOnlyFindings, ...checkNetworkPolicyPeers(target, objects, coverage)];
+  if (coverage === null) return;
+  const policies = getListedObjects(context, COPIED_RESOURCE_KINDS[kind]);
+  for (const policy of listPoliciesToCopy(kind, policies, coverage)) {
+    if (isPlannedCopy(target, buildPolicyCopyRef(kind, policy, coverage))) continue;
+    const consequence = CONSEQUENCE_BY_KIND[kind]?.(policy, policies, coverage, target) ?? '';
+    reportPolicyMismatch(report, rule, target, describeMissingCopy(target, kind, policy.metadata.name, consequence));
+  }
+  if (kind !== 'NetworkPolicy') return;
+  for (const { metadata } of listCanaryOnlyNetworkPolicies(policies, coverage))
+    reportPolicyMismatch(report, rule, target, describeSingleVersionPolicy(target, kind, metadata.name, 'canary', ''));
+  checkNetworkPolicyPeers(context, report, policies, coverage);
 };
 
-const createPolicyCoverageCheck = (
-  name: string,
-  rule: RuleId,
-  kinds: readonly CopiedKind[],
-  why: string,
-): ClusterCheck => ({
-  name,
-  reads: ({ target }) => kinds.map((kind) => createListRef(COPIED_RESOURCE_KINDS[kind], target.namespace)),
-  permissions: kinds.map((kind) => buildOptionalListPermission(COPIED_RESOURCE_KINDS[kind], why)),
-  find: ({ target }, cache) => kinds.flatMap((kind) => checkPoliciesCoverBothVersions(rule, kind, target, cache)),
+export const networkPoliciesCheck = defineRule({
+  name: 'network-policies',
+  lists: [{ kind: COPIED_RESOURCE_KINDS.NetworkPolicy, why: 'detect NetworkPolicies that do not cover the canary' }],
+  check: (context, report) =>
+    checkPoliciesCoverBothVersions(context, report, 'network-policy-mismatch', 'NetworkPolicy'),
 });
 
-export const networkPoliciesCheck = createPolicyCoverageCheck(
-  'network-policies',
-  'network-policy-mismatch',
-  ['NetworkPolicy'],
-  'detect NetworkPolicies that do not cover the canary',
-);
-
-export const disruptionBudgetsCheck = createPolicyCoverageCheck(
-  'disruption-budgets',
-  'pdb-misses-canary',
-  ['PodDisruptionBudget'],
-  'detect PodDisruptionBudgets that do not cover the canary',
-);
-
-const WARNING_ONLY_KINDS: readonly CopiedKind[] = ['PodMonitoring', 'VMServiceScrape', 'VMPodScrape'];
-
-/**
- * A missing copy of these monitors is only a warning, because releases that use router metrics or direct scrapes do not
- * need it.
- */
-const downgradeToWarning = ({ allow: _, ...finding }: Finding): Finding => ({ ...finding, severity: 'warning' });
-
-export const monitorsCheck: ClusterCheck = {
-  ...createPolicyCoverageCheck(
-    'monitors',
-    'monitor-misses-canary',
-    MONITOR_KINDS,
-    'detect monitors that do not scrape the canary',
-  ),
-  reads: ({ target }) =>
-    [...MONITOR_KINDS.map((kind) => COPIED_RESOURCE_KINDS[kind]), SERVICE].map((type) =>
-      createListRef(type, target.namespace),
-    ),
-  find: (context, cache) => [
-    ...MONITOR_KINDS.flatMap((kind) =>
-      checkPoliciesCoverBothVersions('monitor-misses-canary', kind, context.target, cache).map((monitorFinding) =>
-        WARNING_ONLY_KINDS.includes(kind) ? downgradeToWarning(monitorFinding) : monitorFinding,
-      ),
-    ),
-    ...checkMetricsServiceMonitors(context, cache),
-    ...checkMetricsAgainstMonitorLabels(context, cache),
+export const disruptionBudgetsCheck = defineRule({
+  name: 'disruption-budgets',
+  lists: [
+    {
+      kind: COPIED_RESOURCE_KINDS.PodDisruptionBudget,
+      why: 'detect PodDisruptionBudgets that do not cover the canary',
+    },
   ],
-};
+  check: (context, report) =>
+    checkPoliciesCoverBothVersions(context, report, 'pdb-misses-canary', 'PodDisruptionBudget'),
+});

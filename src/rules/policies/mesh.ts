@@ -1,322 +1,24 @@
-import type { Finding } from '../../findings/finding.ts';
+// Detects Istio and Linkerd policies that cover only one version, and runs the checks for each service mesh.
+
 import { COPIED_RESOURCE_KINDS } from '../../kube/objects/copied-kinds.ts';
-import {
-  createListRef,
-  getCachedList,
-  type KubeObject,
-  type ListRef,
-  type ObjectCache,
-  type ResourceKind,
-} from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
-import type { ClusterCheck } from '../../ports/rule.ts';
-import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
+import type { KubeObject, ResourceKind } from '../../kube/objects/objects.ts';
+import { asRecord, isRecord } from '../../util/shape.ts';
 import { getPolicySelectorLabels } from '../../workloads/deployment/canary/copied-policies.ts';
-import { computeVersionCoverage } from '../../workloads/deployment/canary/coverage.ts';
+import { type Coverage, computeVersionCoverage } from '../../workloads/deployment/canary/coverage.ts';
 import { matchesLabelSelector } from '../../workloads/deployment/read/selectors.ts';
-import { asStringMap, type LabelSelector, parseKubeLabelSelector } from '../../workloads/deployment/read/shape.ts';
-import {
-  buildOptionalListPermission,
-  buildPolicyMismatchFinding,
-  checkSingleVersionPolicies,
-  defineResourceKind,
-  getCoverageTargets,
-  type PolicyKind,
-} from './mismatch.ts';
+import { type LabelSelector, parseKubeLabelSelector } from '../../workloads/deployment/read/shape.ts';
+import { type CheckContext, defineRule, getListedObjects, type ReportFinding } from '../define-rule.ts';
+import { CONSUL_LISTS, checkConsulConfigEntries } from './consul-config.ts';
+import { checkDestinationRules } from './destination-rules.ts';
+import { checkKumaPolicies, KUMA_LISTS } from './kuma.ts';
+import { checkSingleVersionPolicies, defineResourceKind, getCoverageTargets, type PolicyKind } from './mismatch.ts';
 import { checkStableOnlyServicePolicies } from './services.ts';
 import {
-  checkDestinationRules,
   checkLinkerdOverrideMiddlewares,
   checkLinkerdServiceProfiles,
   checkMeshAppliesRoutes,
-  listMiddlewareReads,
-  listServiceProfileReads,
-  SERVICE_PROFILE,
-  TRAEFIK_MIDDLEWARE,
+  LINKERD_LISTS,
 } from './unapplied-routes.ts';
-
-// Consul treats the canary as a separate service, and its config entries apply by service name. File paths cited in the
-// Consul checks below refer to github.com/hashicorp/consul 1.22.0.
-
-const defineConsulKind = (kind: string, plural: string): ResourceKind =>
-  defineResourceKind('consul.hashicorp.com/v1alpha1', kind, plural);
-const SERVICE_DEFAULTS = defineConsulKind('ServiceDefaults', 'servicedefaults');
-const SERVICE_INTENTIONS = defineConsulKind('ServiceIntentions', 'serviceintentions');
-const SERVICE_RESOLVER = defineConsulKind('ServiceResolver', 'serviceresolvers');
-const CONSUL_KINDS = [SERVICE_DEFAULTS, SERVICE_INTENTIONS, SERVICE_RESOLVER];
-
-/** Consul config entries are listed only for a Consul route, so that other users do not need the RBAC permission. */
-const listConsulReads = ({ router, namespace }: Target): readonly ListRef[] =>
-  router === 'consul' ? CONSUL_KINDS.map((type) => createListRef(type, namespace)) : [];
-
-const CONSUL_PERMISSIONS = CONSUL_KINDS.map((type) =>
-  buildOptionalListPermission(type, 'detect Consul config entries that do not cover the canary'),
-);
-
-interface ConsulServiceNames {
-  readonly stable: string;
-  readonly canary: string;
-}
-
-/**
- * ServiceIntentions name their service in `spec.destination`. Other Consul config entries are named after their
- * service.
- */
-const isConfigEntryForService =
-  (service: string) =>
-  ({ kind, metadata, spec }: KubeObject): boolean =>
-    (kind === SERVICE_INTENTIONS.kind ? asRecord(asRecord(spec)['destination'])['name'] : metadata.name) === service;
-
-const CONSUL_CONSEQUENCES: Readonly<Record<string, string>> = {
-  // See recordServiceProtocol in Consul's agent/consul/discoverychain/compile.go.
-  [SERVICE_DEFAULTS.kind]:
-    'the canary would use the protocol from ProxyDefaults, or tcp, and Consul rejects a splitter across two protocols',
-  [SERVICE_INTENTIONS.kind]: 'the canary would have different authorization rules than stable',
-  [SERVICE_RESOLVER.kind]: 'requests to the canary would use different timeout, failover and load balancing settings',
-};
-
-const checkStableOnlyConsulEntries = (
-  cache: ObjectCache,
-  target: Target,
-  { stable, canary }: ConsulServiceNames,
-): readonly Finding[] =>
-  CONSUL_KINDS.flatMap((type) => {
-    const objects = getCachedList(cache, createListRef(type, target.namespace));
-    if (objects.some(isConfigEntryForService(canary))) return [];
-    return objects.filter(isConfigEntryForService(stable)).map(({ metadata: { name } }) =>
-      buildPolicyMismatchFinding('consul-config-mismatch', target, {
-        kind: type.kind,
-        name,
-        fact: `applies to Consul service ${stable}, and the canary's service has no equivalent`,
-        consequence: CONSUL_CONSEQUENCES[type.kind] ?? '',
-        advice: `Create the same ${type.kind} for service ${canary}. It can be permanent, and can exist before the service does.`,
-      }),
-    );
-  });
-
-/**
- * ServiceDefaults without a protocol mean tcp, regardless of ProxyDefaults. See recordServiceProtocol in Consul's
- * agent/consul/discoverychain/compile.go.
- */
-const getConsulProtocol = ({ spec }: KubeObject): string =>
-  (asString(asRecord(spec)['protocol']) || 'tcp').toLowerCase();
-
-const checkConsulProtocolMismatch = (
-  cache: ObjectCache,
-  target: Target,
-  { stable, canary }: ConsulServiceNames,
-): readonly Finding[] => {
-  const defaults = getCachedList(cache, createListRef(SERVICE_DEFAULTS, target.namespace));
-  const [stableDefaults, canaryDefaults] = [
-    defaults.find(isConfigEntryForService(stable)),
-    defaults.find(isConfigEntryForService(canary)),
-  ];
-  if (
-    stableDefaults === undefined ||
-    canaryDefaults === undefined ||
-    getConsulProtocol(stableDefaults) === getConsulProtocol(canaryDefaults)
-  )
-    return [];
-  return [
-    buildPolicyMismatchFinding('consul-protocol-mismatch', target, {
-      kind: SERVICE_DEFAULTS.kind,
-      name: canaryDefaults.metadata.name,
-      fact: `sets protocol ${getConsulProtocol(canaryDefaults)} for service ${canary}, but service ${stable} uses ${getConsulProtocol(stableDefaults)}`,
-      consequence: 'Consul rejects a splitter across two protocols',
-      advice: `Set \`protocol: ${getConsulProtocol(stableDefaults)}\` for both.`,
-    }),
-  ];
-};
-
-const listIntentionSources = ({ spec }: KubeObject): readonly UnknownRecord[] =>
-  asArray(asRecord(spec)['sources']).map(asRecord);
-
-/**
- * Reports intentions that have stable as a source but not the canary, which makes its calls under its own service name.
- * See SourceIntention in Consul's agent/structs/config_entry_intentions.go.
- */
-const checkCanaryInIntentionSources = (
-  cache: ObjectCache,
-  target: Target,
-  { stable, canary }: ConsulServiceNames,
-): readonly Finding[] =>
-  getCachedList(cache, createListRef(SERVICE_INTENTIONS, target.namespace)).flatMap((intentions) => {
-    const sourceNames = listIntentionSources(intentions).map(({ name }) => name);
-    if (!sourceNames.includes(stable) || sourceNames.includes(canary)) return [];
-    return [
-      buildPolicyMismatchFinding('consul-config-mismatch', target, {
-        kind: SERVICE_INTENTIONS.kind,
-        name: intentions.metadata.name,
-        fact: `has a rule for calls from service ${stable}, but not for calls from the canary`,
-        consequence: 'the canary could be denied calls that stable is allowed, or the reverse',
-        advice: `Add the same source with \`name: ${canary}\`. It can be permanent.`,
-      }),
-    ];
-  });
-
-/**
- * Consul's hash-based load balancing picks a pod only after the weights have picked the service, so it does not pin a
- * client to a version. See makeRouteActionForSplitter in agent/xds/routes.go.
- */
-const checkConsulHashBalancing = (
-  cache: ObjectCache,
-  target: Target,
-  { stable }: ConsulServiceNames,
-): readonly Finding[] =>
-  getCachedList(cache, createListRef(SERVICE_RESOLVER, target.namespace))
-    .filter(isConfigEntryForService(stable))
-    .filter(({ spec }) =>
-      ['ring_hash', 'maglev'].includes(asString(asRecord(asRecord(spec)['loadBalancer'])['policy']) ?? ''),
-    )
-    .map(({ metadata: { name } }) =>
-      buildPolicyMismatchFinding('mesh-consistent-hash', target, {
-        kind: SERVICE_RESOLVER.kind,
-        name,
-        fact: 'pins each client to a pod by hash, but not to a version',
-        consequence: "during the rollout, one client's requests go to both versions",
-        advice: 'Make sure that the app does not keep session state in a single pod.',
-      }),
-    );
-
-/** Checks the Consul config entries that name stable's service. */
-const checkConsulConfigEntries = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  const { router, service, canaryService } = target;
-  if (router !== 'consul' || service === null || canaryService === null) return [];
-  const services = { stable: service, canary: canaryService };
-  return [
-    checkStableOnlyConsulEntries,
-    checkConsulProtocolMismatch,
-    checkCanaryInIntentionSources,
-    checkConsulHashBalancing,
-  ].flatMap((check) => check(cache, target, services));
-};
-
-const defineKumaKind = (kind: string, plural: string): ResourceKind => ({
-  apiVersion: 'kuma.io/v1alpha1',
-  kind,
-  plural,
-});
-
-/**
- * Kuma policies that apply per destination rather than per route, so each backend gets the policy of its own
- * MeshService. See https://github.com/kumahq/kuma at 348b652 (pkg/plugins/policies/NAME/plugin/v1alpha1/plugin.go,
- * applyToRealResources).
- */
-const KUMA_DESTINATION_POLICIES: readonly PolicyKind[] = [
-  {
-    type: defineKumaKind('MeshCircuitBreaker', 'meshcircuitbreakers'),
-    consequence: 'clients would eject failing stable pods, but keep calling failing canary pods',
-  },
-  {
-    type: defineKumaKind('MeshHealthCheck', 'meshhealthchecks'),
-    consequence: 'clients would health-check only stable',
-  },
-  {
-    type: defineKumaKind('MeshLoadBalancingStrategy', 'meshloadbalancingstrategies'),
-    consequence: 'clients would use different load balancing for the canary',
-  },
-  {
-    type: defineKumaKind('MeshTimeout', 'meshtimeouts'),
-    consequence: 'connections to the canary would use different timeouts',
-  },
-];
-
-/** Kuma policies that apply to the proxies of the pods that they select. */
-const KUMA_POD_POLICIES: readonly PolicyKind[] = [
-  {
-    type: defineKumaKind('MeshTrafficPermission', 'meshtrafficpermissions'),
-    consequence: 'the canary would have different authorization rules than stable',
-  },
-  {
-    type: defineKumaKind('MeshRateLimit', 'meshratelimits'),
-    consequence: 'the canary would have a different rate limit than stable',
-  },
-];
-
-const ALL_KUMA_POLICIES = [...KUMA_DESTINATION_POLICIES, ...KUMA_POD_POLICIES];
-
-/** Kuma policies are listed only for a Kuma route, so that other users do not need the RBAC permission. */
-const listKumaReads = ({ router, namespace }: Target): readonly ListRef[] =>
-  router === 'kuma' ? ALL_KUMA_POLICIES.map(({ type }) => createListRef(type, namespace)) : [];
-
-const KUMA_PERMISSIONS = ALL_KUMA_POLICIES.map(({ type }) =>
-  buildOptionalListPermission(type, 'detect Kuma policies that do not cover the canary'),
-);
-
-/**
- * A Kuma `targetRef` can identify a MeshService by name, by a tag such as `checkout_shop_svc_80`, or by the
- * `kuma.io/display-name` label.
- */
-const referencesMeshService = (ref: UnknownRecord, service: string, namespace: string): boolean => {
-  const name = asString(ref['name']) ?? asString(asRecord(ref['labels'])['kuma.io/display-name']) ?? '';
-  const isSameNamespace = ref['namespace'] === undefined || ref['namespace'] === namespace;
-  return (
-    ref['kind'] === 'MeshService' &&
-    isSameNamespace &&
-    (name === service || name.startsWith(`${service}_${namespace}_svc_`))
-  );
-};
-
-const targetsMeshService =
-  (service: string, namespace: string) =>
-  ({ spec }: KubeObject): boolean =>
-    asArray(asRecord(spec)['to']).some((to) =>
-      referencesMeshService(asRecord(asRecord(to)['targetRef']), service, namespace),
-    );
-
-const buildKumaMismatchFinding = (
-  target: Target,
-  { type, consequence }: PolicyKind,
-  name: string,
-  fact: string,
-  advice: string,
-): Finding =>
-  buildPolicyMismatchFinding('kuma-policy-mismatch', target, { kind: type.kind, name, fact, consequence, advice });
-
-const checkKumaDestinationPolicies = (cache: ObjectCache, target: Target, policy: PolicyKind): readonly Finding[] => {
-  const { service, canaryService, namespace } = target;
-  const objects = getCachedList(cache, createListRef(policy.type, namespace));
-  if (service === null || canaryService === null || objects.some(targetsMeshService(canaryService, namespace)))
-    return [];
-  const fact = `applies to MeshService ${service} but not the canary's`;
-  const advice = `Add an entry for MeshService ${canaryService} to \`to\`. It can be permanent.`;
-  return objects
-    .filter(targetsMeshService(service, namespace))
-    .map(({ metadata }) => buildKumaMismatchFinding(target, policy, metadata.name, fact, advice));
-};
-
-/** True for a label that Kuma adds itself, which the pods of both versions have. */
-const isKumaBuiltInLabel = (key: string): boolean => /^(k8s\.)?kuma\.io\/(namespace|mesh|zone|env|origin)$/.test(key);
-
-/** Reports Kuma policies that select only stable's proxies. A proxy has the labels of its pod. */
-const checkKumaPodPolicies = (cache: ObjectCache, target: Target, policy: PolicyKind): readonly Finding[] => {
-  const coverageTargets = getCoverageTargets(cache, target);
-  const { service, namespace } = target;
-  if (coverageTargets === null || service === null) return [];
-  return getCachedList(cache, createListRef(policy.type, namespace)).flatMap(({ metadata, spec }) => {
-    const ref = asRecord(asRecord(spec)['targetRef']);
-    const requiredLabels = Object.entries(asStringMap(ref['labels'] ?? ref['tags'])).filter(
-      ([key]) => !isKumaBuiltInLabel(key),
-    );
-    const coverage = computeVersionCoverage(
-      (labels) => requiredLabels.every(([key, value]) => labels[key] === value),
-      coverageTargets.pods,
-    );
-    const selectsOnlyStable = requiredLabels.length > 0 && coverage === 'stable';
-    if (!(selectsOnlyStable || referencesMeshService(ref, service, namespace))) return [];
-    const fact = `selects the pods of Deployment ${target.deployment} but not the canary's`;
-    return [buildKumaMismatchFinding(target, policy, metadata.name, fact, 'Select by labels that both versions have.')];
-  });
-};
-
-/** Checks for Kuma policies that apply to stable but not to the canary. */
-const checkKumaPolicies = (cache: ObjectCache, target: Target): readonly Finding[] =>
-  target.router === 'kuma'
-    ? [
-        ...KUMA_DESTINATION_POLICIES.flatMap((policy) => checkKumaDestinationPolicies(cache, target, policy)),
-        ...KUMA_POD_POLICIES.flatMap((policy) => checkKumaPodPolicies(cache, target, policy)),
-      ]
-    : [];
 
 interface MeshPolicyKind extends PolicyKind {
   /** Returns the policy's pod selector, or null if the policy applies to the whole namespace or to a Service. */
@@ -374,57 +76,42 @@ const MESH_POLICY_KINDS: readonly MeshPolicyKind[] = [
   },
 ];
 
-const DESTINATION_RULE = COPIED_RESOURCE_KINDS.DestinationRule;
+const MESH_POLICY_PURPOSE = 'detect mesh policies that do not cover the canary';
 
 const checkMeshPolicyCoverage = (
-  cache: ObjectCache,
-  target: Target,
+  context: CheckContext,
+  report: ReportFinding,
   { type, selector, consequence }: MeshPolicyKind,
-): readonly Finding[] => {
+): void => {
+  const { cache, target } = context;
   const coverageTargets = getCoverageTargets(cache, target);
-  if (coverageTargets === null) return [];
-  const objects = getCachedList(cache, createListRef(type, target.namespace));
-  const policyCoverage = objects.map((object) => {
-    const podSelector = selector(object);
-    const coverage =
-      podSelector === null
-        ? 'neither'
-        : computeVersionCoverage((podLabels) => matchesLabelSelector(podSelector, podLabels), coverageTargets.pods);
-    return { object, coverage } as const;
-  });
-  return [
-    ...checkSingleVersionPolicies('mesh-policy-mismatch', target, type.kind, policyCoverage, consequence),
-    ...checkStableOnlyServicePolicies(target, objects, type, consequence),
-  ];
+  if (coverageTargets === null) return;
+  const getCoverage = (policy: KubeObject): Coverage => {
+    const podSelector = selector(policy);
+    if (podSelector === null) return 'neither';
+    return computeVersionCoverage((podLabels) => matchesLabelSelector(podSelector, podLabels), coverageTargets.pods);
+  };
+  const policies = getListedObjects(context, type).map((object) => ({ object, coverage: getCoverage(object) }));
+  checkSingleVersionPolicies(report, 'mesh-policy-mismatch', target, type.kind, policies, consequence);
+  checkStableOnlyServicePolicies(context, report, { type, consequence });
 };
 
-export const meshPoliciesCheck: ClusterCheck = {
+export const meshPoliciesCheck = defineRule({
   name: 'mesh-policies',
-  reads: ({ target }, cache) => [
-    ...[DESTINATION_RULE, ...MESH_POLICY_KINDS.map(({ type }) => type)].map((type) =>
-      createListRef(type, target.namespace),
-    ),
-    ...listServiceProfileReads(cache, target),
-    ...listMiddlewareReads(target),
-    ...listKumaReads(target),
-    ...listConsulReads(target),
+  lists: [
+    { kind: COPIED_RESOURCE_KINDS.DestinationRule, why: MESH_POLICY_PURPOSE },
+    ...MESH_POLICY_KINDS.map(({ type }) => ({ kind: type, why: MESH_POLICY_PURPOSE })),
+    ...LINKERD_LISTS,
+    ...KUMA_LISTS,
+    ...CONSUL_LISTS,
   ],
-  permissions: [
-    ...[DESTINATION_RULE, ...MESH_POLICY_KINDS.map(({ type }) => type)].map((type) =>
-      buildOptionalListPermission(type, 'detect mesh policies that do not cover the canary'),
-    ),
-    buildOptionalListPermission(SERVICE_PROFILE, 'detect Linkerd ServiceProfiles that override the route'),
-    buildOptionalListPermission(TRAEFIK_MIDDLEWARE, 'detect headers that bypass the canary'),
-    ...KUMA_PERMISSIONS,
-    ...CONSUL_PERMISSIONS,
-  ],
-  find: ({ target }, cache) => [
-    ...checkDestinationRules(cache, target),
-    ...MESH_POLICY_KINDS.flatMap((policy) => checkMeshPolicyCoverage(cache, target, policy)),
-    ...checkLinkerdServiceProfiles(cache, target),
-    ...checkMeshAppliesRoutes(cache, target),
-    ...checkLinkerdOverrideMiddlewares(cache, target),
-    ...checkKumaPolicies(cache, target),
-    ...checkConsulConfigEntries(cache, target),
-  ],
-};
+  check: (context, report) => {
+    checkDestinationRules(context, report);
+    for (const policyKind of MESH_POLICY_KINDS) checkMeshPolicyCoverage(context, report, policyKind);
+    checkLinkerdServiceProfiles(context, report);
+    checkMeshAppliesRoutes(context, report);
+    checkLinkerdOverrideMiddlewares(context, report);
+    checkKumaPolicies(context, report);
+    checkConsulConfigEntries(context, report);
+  },
+});

@@ -1,128 +1,19 @@
-import { createFinding, type Finding } from '../../findings/finding.ts';
+// Detects Cilium and Calico network policies that cover only one version.
+
 import { COPIED_RESOURCE_KINDS } from '../../kube/objects/copied-kinds.ts';
-import { createListRef, getCachedList, type ObjectCache, type ResourceKind } from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
-import type { ClusterCheck } from '../../ports/rule.ts';
+import type { ResourceKind } from '../../kube/objects/objects.ts';
 import { asRecord, asString } from '../../util/shape.ts';
+import type { CoverageTargets } from '../../workloads/deployment/canary/copied-policies.ts';
 import { computeVersionCoverage } from '../../workloads/deployment/canary/coverage.ts';
 import { getCiliumPolicyCoverage } from '../../workloads/deployment/canary/network-policies.ts';
+import { type CheckContext, defineRule, getListedObjects, type ReportFinding } from '../define-rule.ts';
+import { parseCalicoSelector } from './calico-selector.ts';
 import {
-  buildOptionalListPermission,
-  buildSingleVersionPolicyFinding,
   checkSingleVersionPolicies,
+  describeSingleVersionPolicy,
   getCoverageTargets,
+  reportPolicyMismatch,
 } from './mismatch.ts';
-
-type Labels = Readonly<Record<string, string>>;
-type LabelPredicate = (labels: Labels) => boolean;
-type ParseResult<Value> = { readonly value: Value; readonly rest: string } | null;
-
-const MAX_SELECTOR_LENGTH = 10_000;
-const MAX_SELECTOR_DEPTH = 50;
-
-const consumeToken = (text: string, pattern: RegExp): ParseResult<string> => {
-  const match = pattern.exec(text);
-  return match === null ? null : { value: match[1] ?? match[0], rest: text.slice(match[0].length).trimStart() };
-};
-
-const parseStringLiteral = (text: string): ParseResult<string> =>
-  consumeToken(text, /^"([^"]*)"/) ?? consumeToken(text, /^'([^']*)'/);
-
-const parseStringSet = (text: string): ParseResult<readonly string[]> => {
-  const [, inside, rest] = /^\{([^}]*)\}\s*([\s\S]*)$/.exec(text) ?? [];
-  if (inside === undefined || rest === undefined) return null;
-  const values = [...inside.matchAll(/"([^"]*)"|'([^']*)'/g)].map(([, double, single]) => double ?? single ?? '');
-  return { value: values, rest };
-};
-
-const COMPARISON_OPERATORS: readonly (readonly [RegExp, (actual: string | undefined, expected: string) => boolean])[] =
-  [
-    [/^==/, (actual, expected) => actual === expected],
-    [/^!=/, (actual, expected) => actual !== expected],
-    [/^contains\b/, (actual, expected) => actual?.includes(expected) === true],
-    [/^starts with\b/, (actual, expected) => actual?.startsWith(expected) === true],
-    [/^ends with\b/, (actual, expected) => actual?.endsWith(expected) === true],
-  ];
-
-const parseLabelComparison = (key: string, text: string): ParseResult<LabelPredicate> => {
-  const notInToken = consumeToken(text, /^not in\b/);
-  const inToken = notInToken ?? consumeToken(text, /^in\b/);
-  if (inToken !== null) {
-    const valueSet = parseStringSet(inToken.rest);
-    if (valueSet === null) return null;
-    const isInSet: LabelPredicate = (labels) => labels[key] !== undefined && valueSet.value.includes(labels[key]);
-    return { value: notInToken === null ? isInSet : (labels) => !isInSet(labels), rest: valueSet.rest };
-  }
-  for (const [pattern, compare] of COMPARISON_OPERATORS) {
-    const operator = consumeToken(text, pattern);
-    const operand = operator === null ? null : parseStringLiteral(operator.rest);
-    if (operand !== null) return { value: (labels) => compare(labels[key], operand.value), rest: operand.rest };
-  }
-  return null;
-};
-
-const parseSelectorTerm = (text: string, depth: number): ParseResult<LabelPredicate> => {
-  if (depth > MAX_SELECTOR_DEPTH) return null;
-  const negation = consumeToken(text, /^!/);
-  if (negation !== null) {
-    const inner = parseSelectorTerm(negation.rest, depth + 1);
-    return inner === null ? null : { value: (labels) => !inner.value(labels), rest: inner.rest };
-  }
-  const openParen = consumeToken(text, /^\(/);
-  if (openParen !== null) {
-    const inner = parseOrExpression(openParen.rest, depth + 1);
-    const closeParen = inner === null ? null : consumeToken(inner.rest, /^\)/);
-    return inner === null || closeParen === null ? null : { value: inner.value, rest: closeParen.rest };
-  }
-  const allCall = consumeToken(text, /^(?:all|global)\(\s*\)/);
-  if (allCall !== null) return { value: () => true, rest: allCall.rest };
-  const hasCall = consumeToken(text, /^has\(\s*([\w./-]+)\s*\)/);
-  if (hasCall !== null) return { value: (labels) => labels[hasCall.value] !== undefined, rest: hasCall.rest };
-  const key = consumeToken(text, /^[\w./-]+/);
-  return key === null ? null : parseLabelComparison(key.value, key.rest);
-};
-
-const createBinaryOperatorParser = (
-  parseOperand: (text: string, depth: number) => ParseResult<LabelPredicate>,
-  operator: RegExp,
-  join: (tests: readonly LabelPredicate[]) => LabelPredicate,
-) => {
-  return (text: string, depth: number): ParseResult<LabelPredicate> => {
-    const first = parseOperand(text, depth);
-    if (first === null) return null;
-    const tests = [first.value];
-    let { rest } = first;
-    for (let next = consumeToken(rest, operator); next !== null; next = consumeToken(rest, operator)) {
-      const nextOperand = parseOperand(next.rest, depth);
-      if (nextOperand === null) return null;
-      tests.push(nextOperand.value);
-      rest = nextOperand.rest;
-    }
-    return { value: join(tests), rest };
-  };
-};
-
-const parseAndExpression = createBinaryOperatorParser(
-  parseSelectorTerm,
-  /^&&/,
-  (tests) => (labels) => tests.every((test) => test(labels)),
-);
-const parseOrExpression: (text: string, depth: number) => ParseResult<LabelPredicate> = createBinaryOperatorParser(
-  parseAndExpression,
-  /^\|\|/,
-  (tests) => (labels) => tests.some((test) => test(labels)),
-);
-
-/**
- * Parses a Calico selector into a predicate on labels. Returns null if it cannot be parsed. An empty selector means
- * `all()`.
- * https://docs.tigera.io/calico/latest/reference/resources/networkpolicy#selectors
- */
-export const parseCalicoSelector = (text: string): LabelPredicate | null => {
-  if (text.trim() === '') return () => true;
-  const parsed = text.length > MAX_SELECTOR_LENGTH ? null : parseOrExpression(text.trim(), 0);
-  return parsed?.rest === '' ? parsed.value : null;
-};
 
 const NETWORK_ACCESS_CONSEQUENCE = 'the canary would have different network access than stable';
 
@@ -135,64 +26,62 @@ const CALICO_POLICY_KINDS: readonly ResourceKind[] = [
  */
 const CALICO_POLICY_NAME = 'CalicoNetworkPolicy';
 
-const checkCiliumPolicies = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  const coverageTargets = getCoverageTargets(cache, target);
-  if (coverageTargets === null) return [];
-  return checkSingleVersionPolicies(
+const checkCiliumPolicies = (context: CheckContext, report: ReportFinding, { pods }: CoverageTargets): void => {
+  const type = COPIED_RESOURCE_KINDS.CiliumNetworkPolicy;
+  const policies = getListedObjects(context, type).map((object) => ({
+    object,
+    coverage: getCiliumPolicyCoverage(object, pods),
+  }));
+  checkSingleVersionPolicies(
+    report,
     'network-policy-mismatch',
-    target,
-    COPIED_RESOURCE_KINDS.CiliumNetworkPolicy.kind,
-    getCachedList(cache, createListRef(COPIED_RESOURCE_KINDS.CiliumNetworkPolicy, target.namespace)).map((object) => ({
-      object,
-      coverage: getCiliumPolicyCoverage(object, coverageTargets.pods),
-    })),
+    context.target,
+    type.kind,
+    policies,
     NETWORK_ACCESS_CONSEQUENCE,
   );
 };
 
-const buildUnparsedSelectorFinding = (target: Target, name: string): Finding =>
-  createFinding(
-    'calico-selector-unknown',
-    `${CALICO_POLICY_NAME} ${target.namespace}/${name}`,
-    `Could not parse the selector of Calico NetworkPolicy ${target.namespace}/${name}, so it is unknown whether the policy covers the canary.`,
-  );
-
-const checkCalicoPolicies = (cache: ObjectCache, target: Target): readonly Finding[] => {
-  const coverageTargets = getCoverageTargets(cache, target);
-  if (coverageTargets === null) return [];
-  const listedPolicies = CALICO_POLICY_KINDS.flatMap((type) =>
-    getCachedList(cache, createListRef(type, target.namespace)),
-  );
-  const policies = [...new Map(listedPolicies.map((policy) => [policy.metadata.name, policy])).values()];
-  return policies.flatMap((policy) => {
-    const { name } = policy.metadata;
-    const test = parseCalicoSelector(asString(asRecord(policy['spec'])['selector']) ?? '');
-    if (test === null) return [buildUnparsedSelectorFinding(target, name)];
-    // Calico adds these labels to every pod, and selectors can match them. They are the same for both versions.
-    const implicitLabels = { 'projectcalico.org/namespace': target.namespace, 'projectcalico.org/orchestrator': 'k8s' };
-    const coverage = computeVersionCoverage((labels) => test({ ...labels, ...implicitLabels }), coverageTargets.pods);
-    return coverage === 'stable' || coverage === 'canary'
-      ? [
-          buildSingleVersionPolicyFinding(
-            'network-policy-mismatch',
-            target,
-            CALICO_POLICY_NAME,
-            name,
-            coverage,
-            NETWORK_ACCESS_CONSEQUENCE,
-          ),
-        ]
-      : [];
-  });
+const checkCalicoPolicies = (context: CheckContext, report: ReportFinding, { pods }: CoverageTargets): void => {
+  const { target } = context;
+  const listedPolicies = CALICO_POLICY_KINDS.flatMap((type) => getListedObjects(context, type));
+  const policiesByName = new Map(listedPolicies.map((policy) => [policy.metadata.name, policy]));
+  // Calico adds these labels to every pod, and selectors can match them. They are the same for both versions.
+  const implicitLabels = { 'projectcalico.org/namespace': target.namespace, 'projectcalico.org/orchestrator': 'k8s' };
+  for (const [name, policy] of policiesByName) {
+    const selectsLabels = parseCalicoSelector(asString(asRecord(policy['spec'])['selector']) ?? '');
+    if (selectsLabels === null) {
+      report('calico-selector-unknown', {
+        where: `${CALICO_POLICY_NAME} ${target.namespace}/${name}`,
+        message: `Could not parse the selector of Calico NetworkPolicy ${target.namespace}/${name}, so it is unknown whether the policy covers the canary.`,
+      });
+      continue;
+    }
+    const coverage = computeVersionCoverage((labels) => selectsLabels({ ...labels, ...implicitLabels }), pods);
+    if (coverage === 'both' || coverage === 'neither') continue;
+    const mismatch = describeSingleVersionPolicy(
+      target,
+      CALICO_POLICY_NAME,
+      name,
+      coverage,
+      NETWORK_ACCESS_CONSEQUENCE,
+    );
+    reportPolicyMismatch(report, 'network-policy-mismatch', target, mismatch);
+  }
 };
 
 const NETWORK_PLUGIN_KINDS = [COPIED_RESOURCE_KINDS.CiliumNetworkPolicy, ...CALICO_POLICY_KINDS];
 
-export const networkPluginsCheck: ClusterCheck = {
+export const networkPluginsCheck = defineRule({
   name: 'network-plugins',
-  reads: ({ target }) => NETWORK_PLUGIN_KINDS.map((type) => createListRef(type, target.namespace)),
-  permissions: NETWORK_PLUGIN_KINDS.map((type) =>
-    buildOptionalListPermission(type, 'detect Cilium and Calico policies that do not cover the canary'),
-  ),
-  find: ({ target }, cache) => [...checkCiliumPolicies(cache, target), ...checkCalicoPolicies(cache, target)],
-};
+  lists: NETWORK_PLUGIN_KINDS.map((kind) => ({
+    kind,
+    why: 'detect Cilium and Calico policies that do not cover the canary',
+  })),
+  check: (context, report) => {
+    const coverageTargets = getCoverageTargets(context.cache, context.target);
+    if (coverageTargets === null) return;
+    checkCiliumPolicies(context, report, coverageTargets);
+    checkCalicoPolicies(context, report, coverageTargets);
+  },
+});

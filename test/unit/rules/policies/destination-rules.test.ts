@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { COPIED_RESOURCE_KINDS } from '../../../../src/kube/objects/copied-kinds.ts';
 import { createListRef, toCacheKey } from '../../../../src/kube/objects/objects.ts';
-import { checkDestinationRules } from '../../../../src/rules/policies/unapplied-routes.ts';
+import { checkDestinationRules } from '../../../../src/rules/policies/destination-rules.ts';
 import type { Json } from '../../../../src/util/units.ts';
 import { formatRouteFindingLine } from '../../../conformance/router-fixture.ts';
 import { buildTrackedPolicy } from '../../workloads/deployment/policies.ts';
@@ -11,6 +11,7 @@ import {
   buildHealthyDeployment,
   resolveTargetOrThrow,
 } from '../../workloads/deployment/world.ts';
+import { runCheckPart } from '../run-cluster-check.ts';
 
 const LABELS = { app: 'checkout', version: 'v1' };
 const CLUSTER_OBJECTS = [
@@ -34,7 +35,7 @@ const checkWithPodLabels = (labels: Readonly<Record<string, string>> | null) => 
     [SUBSET_RULE],
   ] as const;
   const cache = buildCacheForTarget(target, CLUSTER_OBJECTS);
-  return checkDestinationRules({ ...cache, lists: new Map([...cache.lists, rules]) }, target);
+  return runCheckPart(checkDestinationRules, { ...cache, lists: new Map([...cache.lists, rules]) }, target);
 };
 
 describe("a DestinationRule subset that selects stable's pods", () => {
@@ -66,7 +67,7 @@ describe('consistentHash in a DestinationRule', () => {
     const rule = buildTrackedPolicy('DestinationRule', 'held', { host: 'checkout', ...spec });
     const rules = [toCacheKey(createListRef(COPIED_RESOURCE_KINDS.DestinationRule, target.namespace)), [rule]] as const;
     const cache = buildCacheForTarget(target, CLUSTER_OBJECTS);
-    return checkDestinationRules({ ...cache, lists: new Map([...cache.lists, rules]) }, target)
+    return runCheckPart(checkDestinationRules, { ...cache, lists: new Map([...cache.lists, rules]) }, target)
       .filter(({ severity }) => severity === 'warning')
       .map(formatRouteFindingLine);
   };
