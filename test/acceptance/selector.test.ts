@@ -203,9 +203,10 @@ describe.concurrent('a selector switch with `load` and no users', () => {
   ])('under `load`, a selector switch to a version that responds with %i is %s', (code, status, expected) =>
     inSelectorShop(async (shop) => {
       shop.traffic.stop();
-      shop.cluster.podPages.unshift(({ metadata }, _port, path) =>
-        path !== '/orders' ? null : code !== 200 && metadata.name.includes('canary') ? code : 'orders',
-      );
+      shop.cluster.podPages.unshift(({ metadata }, _port, path) => {
+        if (path !== '/orders') return null;
+        return code !== 200 && metadata.name.includes('canary') ? code : 'orders';
+      });
       const release = await shop.release(LOAD);
 
       expect(release.outputs['status'], release.stdout).toBe(status);
@@ -218,9 +219,10 @@ describe.concurrent('cases in which the selector is never switched', () => {
   test(
     'does not switch the selector after a failed check',
     inSelectorShop(async (shop) => {
-      shop.cluster.podPages.unshift(({ metadata }, _port, path) =>
-        path !== '/healthz' ? null : metadata.name.includes('canary') ? 500 : 'ok',
-      );
+      shop.cluster.podPages.unshift(({ metadata }, _port, path) => {
+        if (path !== '/healthz') return null;
+        return metadata.name.includes('canary') ? 500 : 'ok';
+      });
       expectStatus(await shop.release({ ...ANALYSED_INPUTS, checks: '/healthz' }), 'rolled-back', 'check-failed', 1);
       expect(listSelectorSwitches(shop)).toEqual([]);
     }),

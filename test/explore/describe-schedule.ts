@@ -49,7 +49,7 @@ const describeReleaseShape = ({ route, metrics, weights, intervalMs, ...options 
 
 /** Describes a schedule in plain words, one line for each aspect and event. */
 export const describeSchedule = ({ app, shape, latency, confirmsMs, happenings }: Schedule): readonly string[] => [
-  `a version that ${app === 'good' ? 'is good' : app === 'slow' ? 'is slow' : app}: ${describeReleaseShape(shape)}`,
+  `a version that ${app === 'good' || app === 'slow' ? `is ${app}` : app}: ${describeReleaseShape(shape)}`,
   ...(latency.spikes === 0 ? [] : [`${latency.spikes * 100} % of all pieces take up to 2 s`]),
   ...(confirmsMs === FAST_CONFIRMATION_MS ? [] : [`the router confirms after ${formatSeconds(confirmsMs)}`]),
   ...happenings.map(describeScheduledEvent),

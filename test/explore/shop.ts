@@ -93,9 +93,12 @@ export interface ShopSandbox extends Sandbox {
 const installShop = ({ cluster }: Sandbox, shape: ReleaseShape): WholeApp | null => {
   const objects = buildObjectsForShape(shape);
   const { whole } = shape;
-  const releasedCount = whole === undefined ? 0 : whole === 'helm with its route' ? objects.length : 2;
+  if (whole === undefined) {
+    cluster.apply(objects);
+    return null;
+  }
+  const releasedCount = whole === 'helm with its route' ? objects.length : 2;
   cluster.apply(objects.slice(releasedCount));
-  if (whole === undefined) return null;
   const app = installApplication(
     cluster,
     whole === 'helm with its route' ? 'helm' : whole,

@@ -26,7 +26,8 @@ const BODY_BYTES = 2_000;
 /** In addition to the keywords of behaviour.ts, an image tag may contain `hang`, `notfound` or `empty`. */
 const buildDefaultResponse = (pod: KubeObject, uniformDraw: number): PodResponse => {
   const { version, errorRate, latencyMs } = getCombinedPodBehaviour(pod);
-  const status = version.includes('notfound') ? 404 : uniformDraw < errorRate ? 500 : 200;
+  let status = uniformDraw < errorRate ? 500 : 200;
+  if (version.includes('notfound')) status = 404;
   const body = status === 200 ? 'x'.repeat(version.includes('empty') ? 0 : BODY_BYTES) : `${status}\n`;
   return { status, body, afterMs: version.includes('hang') ? Number.POSITIVE_INFINITY : latencyMs };
 };

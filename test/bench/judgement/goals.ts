@@ -57,12 +57,12 @@ const evaluateGoal = (
         ({ value, error, limit: cellLimit }) => value - MAX_STANDARD_ERRORS_BY_CHANCE * error > cellLimit,
       )
     : overLimit;
-  const failingVerdict = overLimit.every(({ isImpossible }) => isImpossible)
-    ? 'impossible'
-    : significant.length > 0
-      ? 'missed'
-      : 'open';
-  const verdict = overLimit.length === 0 ? 'met' : failingVerdict;
+  const decideVerdict = () => {
+    if (overLimit.length === 0) return 'met';
+    if (overLimit.every(({ isImpossible }) => isImpossible)) return 'impossible';
+    return significant.length > 0 ? 'missed' : 'open';
+  };
+  const verdict = decideVerdict();
   const othersText = overLimit.length > 1 ? ` (and ${overLimit.length - 1} more)` : '';
   return {
     goal,

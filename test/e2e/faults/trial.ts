@@ -187,12 +187,9 @@ const listClusterStateProblems = (
   world: FaultEnvironment,
   { trial, ended, rescue, before, after, weight }: TrialResult,
 ): readonly string[] => {
-  const expected =
-    rescue !== null
-      ? world.imageOf(getNextGoodTag(trial))
-      : ended.status === 'promoted'
-        ? world.imageOf(trial.tag)
-        : before.image;
+  let expected = before.image;
+  if (rescue !== null) expected = world.imageOf(getNextGoodTag(trial));
+  else if (ended.status === 'promoted') expected = world.imageOf(trial.tag);
   return [
     ...(weight === 0 ? [] : [`the canary has ${weight * 100} %`]),
     ...(after.image === expected ? [] : [`stable runs ${after.image}, not ${expected}`]),

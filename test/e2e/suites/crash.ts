@@ -168,8 +168,9 @@ const NEW_STABLE_IMAGE = buildImageRef('checkout', GOOD_RELEASE_SCENARIO.version
 /** Returns the image that stable must run in the end, or null if either version is acceptable. */
 const getExpectedStableImage = ({ place, said }: CrashResult, { returns }: RecoveryMethod): string | null => {
   if (place.scenario !== 'good') return null;
-  if (returns) return place.isPastReturn === null ? null : place.isPastReturn ? NEW_STABLE_IMAGE : OLD_VERSION_IMAGE;
-  return /^(promoted|unchanged)/.test(said) ? null : OLD_VERSION_IMAGE;
+  if (!returns) return /^(promoted|unchanged)/.test(said) ? null : OLD_VERSION_IMAGE;
+  if (place.isPastReturn === null) return null;
+  return place.isPastReturn ? NEW_STABLE_IMAGE : OLD_VERSION_IMAGE;
 };
 
 /** Lists the problems in a crash's result. The list is empty if the recovery was correct. */

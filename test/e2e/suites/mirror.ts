@@ -55,8 +55,8 @@ export const mirrorSuite: E2eSuite = {
   alone: false,
   components: ['meshes', 'routers'],
   run: async (context) => {
-    const selectedNames =
-      context.only.length > 0 ? context.only : context.full ? MIRRORING_CASE_NAMES : MIRRORING_CASE_NAMES.slice(0, 1);
+    const defaultNames = context.full ? MIRRORING_CASE_NAMES : MIRRORING_CASE_NAMES.slice(0, 1);
+    const selectedNames = context.only.length > 0 ? context.only : defaultNames;
     const cases = ALL_ROUTER_CASES.filter(({ name }) => selectedNames.some((selectedName) => selectedName === name));
     await installRouterCrds(context);
     await startDataPlanes(

@@ -158,7 +158,9 @@ const drawHealthyResponse = (state: AppState, visitor: Visitor | null): Response
   const errorRate = visitor?.isFailing === true ? 0.5 : (state.scenario.errorRate ?? 0.005);
   const draw = state.random.users;
   const { name = '/', ms = 0, clientError } = pickWeighted(routes, ({ share }) => share, draw()) ?? {};
-  const code = draw() < errorRate ? 500 : clientError !== undefined && draw() < clientError[1] ? clientError[0] : 200;
+  let code = 200;
+  if (draw() < errorRate) code = 500;
+  else if (clientError !== undefined && draw() < clientError[1]) code = clientError[0];
   return { route: name, code, ms: drawLatencyMs(state, ms * (visitor?.slowness ?? 1)) };
 };
 

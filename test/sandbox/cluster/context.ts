@@ -104,7 +104,9 @@ export const formatCurrentTimestamp = (): string => new Date().toISOString().rep
 export const parseDurationMs = (text: string | undefined, fallback: number): number => {
   const [, amount, unit] = /^([\d.]+)(ms|s|m)$/.exec(text ?? '') ?? [];
   if (amount === undefined) return fallback;
-  return Number(amount) * (unit === 'm' ? 60_000 : unit === 's' ? 1000 : 1);
+  if (unit === 'm') return Number(amount) * 60_000;
+  if (unit === 's') return Number(amount) * 1000;
+  return Number(amount);
 };
 
 export const buildControllerReference = (

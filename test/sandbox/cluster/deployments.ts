@@ -134,11 +134,8 @@ const advanceRollingUpdate = (
   const unavailable = resolveIntOrPercent(strategy?.rollingUpdate?.maxUnavailable, desired, Math.floor);
   const surge = resolveIntOrPercent(strategy?.rollingUpdate?.maxSurge, desired, Math.ceil);
   const oldWanted = sumReplicaCounts(old, 'wanted');
-  const room = isRecreate
-    ? sumReplicaCounts(old, 'pods') > 0
-      ? 0
-      : desired
-    : desired + surge - oldWanted - next.wanted;
+  let room = desired + surge - oldWanted - next.wanted;
+  if (isRecreate) room = sumReplicaCounts(old, 'pods') > 0 ? 0 : desired;
   const target = next.wanted > desired ? desired : Math.min(desired, next.wanted + Math.max(0, room));
   scaleReplicaSet(context, next.replicaSet, target);
   const spare = oldWanted + next.wanted - (desired - unavailable) - Math.max(0, next.wanted - next.ready);

@@ -60,8 +60,9 @@ export const parseRequestTarget = (method: string, url: URL): RequestTarget | nu
     .split('/')
     .filter((part) => part !== '')
     .map(decodeURIComponent);
+  if (segments[0] !== 'api' && segments[0] !== 'apis') return null;
   const group = segments[0] === 'apis' ? (segments[1] ?? '') : '';
-  const prefixLength = segments[0] === 'api' ? 2 : segments[0] === 'apis' ? 3 : segments.length;
+  const prefixLength = segments[0] === 'apis' ? 3 : 2;
   const version = segments[prefixLength - 1] ?? '';
   const rest = segments.slice(prefixLength);
   if (rest.length === 0) return null;

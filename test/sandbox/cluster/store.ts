@@ -112,13 +112,11 @@ const buildChangedFieldSet = (before: KubeObject | null, after: KubeObject): Jso
   const fields: JsonObject = {};
   for (const [section, value] of Object.entries(after)) {
     if (section === 'apiVersion' || section === 'kind' || isEqualAsJson(before?.[section], value)) continue;
-    const names = section === 'metadata' ? ['labels', 'annotations'] : isObject(value) ? Object.keys(value) : [];
+    if (!isObject(value)) continue;
+    const names = section === 'metadata' ? ['labels', 'annotations'] : Object.keys(value);
     const old = before?.[section];
     const changed = names.filter(
-      (name) =>
-        isObject(value) &&
-        value[name] !== undefined &&
-        !isEqualAsJson(isObject(old) ? old[name] : undefined, value[name]),
+      (name) => value[name] !== undefined && !isEqualAsJson(isObject(old) ? old[name] : undefined, value[name]),
     );
     if (changed.length > 0) fields[`f:${section}`] = Object.fromEntries(changed.map((name) => [`f:${name}`, {}]));
   }

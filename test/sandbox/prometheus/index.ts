@@ -73,8 +73,11 @@ interface ServerState {
   readonly authorization: string | null;
 }
 
-const formatGoFloat = (value: number): string =>
-  value === Number.POSITIVE_INFINITY ? '+Inf' : value === Number.NEGATIVE_INFINITY ? '-Inf' : String(value);
+const formatGoFloat = (value: number): string => {
+  if (value === Number.POSITIVE_INFINITY) return '+Inf';
+  if (value === Number.NEGATIVE_INFINITY) return '-Inf';
+  return String(value);
+};
 
 const toQueryResultData = (value: PromqlValue, atMs: number): object => {
   const at = atMs / 1000;

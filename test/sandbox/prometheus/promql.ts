@@ -24,12 +24,12 @@ interface Query {
 
 const getNodeText = ({ text }: Query, node: SyntaxNode): string => text.slice(node.from, node.to);
 
+const ESCAPED_CHARACTERS: Readonly<Record<string, string>> = { n: '\n', t: '\t' };
+
 const unquoteString = (literal: string): string => {
   const body = literal.slice(1, -1);
   if (literal.startsWith('`')) return body;
-  return body.replaceAll(/\\(.)/g, (_match, letter: string) =>
-    letter === 'n' ? '\n' : letter === 't' ? '\t' : letter,
-  );
+  return body.replaceAll(/\\(.)/g, (_match, letter: string) => ESCAPED_CHARACTERS[letter] ?? letter);
 };
 
 const MS_PER_UNIT: Readonly<Record<string, number>> = {

@@ -50,7 +50,7 @@ const findFirstErrorNode = (node: SyntaxNode): SyntaxNode | null => {
 };
 
 export const countUnclosedBrackets = (text: string, open: string, close: string): number =>
-  [...text].reduce((sum, letter) => sum + (letter === open ? 1 : letter === close ? -1 : 0), 0);
+  text.split(open).length - text.split(close).length;
 
 /** Reports the most common syntax errors with the wording and position of Prometheus' own parser. */
 const buildParseError = (text: string, error: SyntaxNode): ParseError => {

@@ -113,6 +113,8 @@ const buildInputEnv = (action: ActionMetadata, options: ActionBundleOptions): Re
   return Object.fromEntries(Object.entries(inputs).map(([name, value]) => [toInputEnvName(name), value]));
 };
 
+const RUNNER_OS_BY_PLATFORM: Partial<Record<NodeJS.Platform, string>> = { win32: 'Windows', darwin: 'macOS' };
+
 const DEFAULT_EVENT: RunEvent = { name: 'workflow_dispatch', payload: { inputs: {} } };
 const DEFAULT_SHA = 'f3a91c2b7d4e5f60718293a4b5c6d7e8f9012345';
 
@@ -142,7 +144,7 @@ const buildGitHubEnv = (options: ActionBundleOptions, workspace: string, temp: s
     GITHUB_RUN_ATTEMPT: '1',
     GITHUB_SHA: event.sha ?? DEFAULT_SHA,
     GITHUB_WORKSPACE: workspace,
-    RUNNER_OS: process.platform === 'win32' ? 'Windows' : process.platform === 'darwin' ? 'macOS' : 'Linux',
+    RUNNER_OS: RUNNER_OS_BY_PLATFORM[process.platform] ?? 'Linux',
     RUNNER_ARCH: process.arch.toUpperCase(),
     RUNNER_TEMP: temp,
     RUNNER_TOOL_CACHE: join(temp, 'tools'),

@@ -13,11 +13,9 @@ export interface RunOwner {
 export const ownerStorage = new AsyncLocalStorage<RunOwner>();
 
 /** Skips the context switch if the owner is unchanged, which is the common case and cheaper to check than to switch. */
-export const runAsOwner = <Value>(owner: RunOwner | undefined, action: () => Value): Value =>
-  ownerStorage.getStore() === owner
-    ? action()
-    : owner === undefined
-      ? ownerStorage.exit(action)
-      : ownerStorage.run(owner, action);
+export const runAsOwner = <Value>(owner: RunOwner | undefined, action: () => Value): Value => {
+  if (ownerStorage.getStore() === owner) return action();
+  return owner === undefined ? ownerStorage.exit(action) : ownerStorage.run(owner, action);
+};
 
 export const runWithoutOwner = <Value>(action: () => Value): Value => runAsOwner(undefined, action);

@@ -38,7 +38,7 @@ const normaliseHeaders = ({ headers = {}, auth }: Options, host: string): Record
  */
 export const parseHttpRequestArgs = (args: readonly unknown[]): ParsedHttpRequest | null => {
   const [first, second] = args;
-  const url = typeof first === 'string' ? new URL(first) : first instanceof URL ? first : null;
+  const url = typeof first === 'string' || first instanceof URL ? new URL(first) : null;
   const options = ((url === null ? first : second) ?? {}) as Options;
   if (typeof options === 'function') return null;
   const { method = 'GET', agent, protocol = url?.protocol ?? 'http:' } = options;

@@ -62,12 +62,13 @@ const simulateDetection = (
   const { phi } = calibration;
   const drawFailures = (requests: number, ratio: number): number =>
     Math.min(requests, phi * drawPoissonCount(random, (requests * ratio) / phi));
+  const badRatio = worse === 'all' ? 1 : Math.min(1, healthyRatio * worse);
   const simulateOneRelease = (): number => {
     let evidence = NO_EVIDENCE;
     let ms = 0;
     for (const [step, { share, ms: length }] of SCHEDULE.steps.slice(0, lastStep + 1).entries())
       for (let at = 0; at < length; at += SCHEDULE.sampleMs) {
-        const ratio = step < firstBadStep ? healthyRatio : worse === 'all' ? 1 : Math.min(1, healthyRatio * worse);
+        const ratio = step < firstBadStep ? healthyRatio : badRatio;
         const drawCounts = (part: number, failing: number) => {
           const requests = drawPoissonCount(random, requestsPerSecond * 5 * part);
           return { requests, failures: failing === 1 ? requests : drawFailures(requests, failing) };

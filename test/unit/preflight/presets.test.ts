@@ -36,8 +36,11 @@ const buildPresetSpec = (change: Partial<PresetSpec> = {}): PresetSpec => ({
   ...change,
 });
 
-const getMetricSelector = (metric: MetricSpec): string =>
-  metric.kind === 'counted' ? metric.requests : metric.kind === 'latency' ? metric.histogram : metric.query;
+const getMetricSelector = (metric: MetricSpec): string => {
+  if (metric.kind === 'counted') return metric.requests;
+  if (metric.kind === 'latency') return metric.histogram;
+  return metric.query;
+};
 
 /** Creates a probe that finds data only for selectors which match these patterns, and records the probed metrics. */
 const createMetricProbe = (

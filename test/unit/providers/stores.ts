@@ -31,19 +31,20 @@ export const buildSamplesFromExposition = (exposition: string, endedExposition =
   return samples;
 };
 
-const formatQueryResponse = (value: PromqlValue): string => {
+const toQueryResult = (value: PromqlValue): readonly unknown[] => {
   const at = SCRAPE_START_TIME / 1000;
-  const result =
-    value.kind === 'matrix'
-      ? value.series.map(({ labels, points }) => ({
-          metric: labels,
-          values: points.map(([ms, count]) => [ms / 1000, String(count)]),
-        }))
-      : value.kind === 'vector'
-        ? value.samples.map((sample) => ({ metric: sample.labels, value: [at, String(sample.value)] }))
-        : [at, String(value.value)];
-  return JSON.stringify({ status: 'success', data: { resultType: value.kind, result } });
+  if (value.kind === 'matrix')
+    return value.series.map(({ labels, points }) => ({
+      metric: labels,
+      values: points.map(([ms, count]) => [ms / 1000, String(count)]),
+    }));
+  if (value.kind === 'vector')
+    return value.samples.map((sample) => ({ metric: sample.labels, value: [at, String(sample.value)] }));
+  return [at, String(value.value)];
 };
+
+const formatQueryResponse = (value: PromqlValue): string =>
+  JSON.stringify({ status: 'success', data: { resultType: value.kind, result: toQueryResult(value) } });
 
 export interface InMemoryPrometheus {
   readonly source: MetricsProvider;

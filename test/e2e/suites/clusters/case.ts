@@ -121,7 +121,7 @@ export interface ReleaseCaseResult {
 }
 
 const toTextList = (text: string | readonly string[] | undefined): readonly string[] =>
-  text === undefined ? [] : typeof text === 'string' ? [text] : text;
+  typeof text === 'string' ? [text] : (text ?? []);
 
 /** Builds the inputs of a short release for the `clusters` suite. */
 export const buildClusterCaseInputs = (shop: E2eShop, { inputs = {} }: ClusterSetup): ActionInputs => ({

@@ -117,7 +117,8 @@ const renderBackendSection = (route: Route, pods: EchoPods, folder: string, defa
   const backends = listRouteBackends(spec, pods);
   const active = backends.filter(({ weight }) => weight > 0);
   const weights = computePodWeights(backends);
-  const defaultBalance = active.length > 1 ? 'roundrobin' : isPassthrough ? 'source' : 'random';
+  const singleBackendBalance = isPassthrough ? 'source' : 'random';
+  const defaultBalance = active.length > 1 ? 'roundrobin' : singleBackendBalance;
   const healthCheck = active.flatMap((activeBackend) => activeBackend.pods).length > 1 ? 'check inter 5000ms' : '';
   const servers = backends.flatMap(({ service, pods: servicePods }) => {
     const weight = weights.get(service) ?? 0;
