@@ -3,6 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { parse, parseAllDocuments } from 'yaml';
 import { z } from 'zod';
+import type { RuleId } from '../../src/findings/catalog/index.ts';
 import type { Json, KubeObject } from '../sandbox/cluster/objects.ts';
 import { applySandboxMergePatch } from '../sandbox/cluster/patch.ts';
 
@@ -20,10 +21,8 @@ const STEP_SCHEMA = z.strictObject({
   files: stringMapSchema,
   /** The environment variables of the job. */
   env: stringMapSchema,
-  /** Rule ids that must be reported. */
+  /** The ids of all rules that are reported. Those in `setupRules` may be left out. */
   rules: stringListSchema,
-  /** The complete list of rule ids that are reported. */
-  'only-rules': z.array(z.string()).optional(),
   /** `shows` is data that must appear in the log, the annotations or the summary. `hides` is data that must not. */
   shows: stringListSchema,
   hides: stringListSchema,
@@ -57,7 +56,13 @@ const SCENARIO_SCHEMA = STEP_SCHEMA.extend({
   result: z.record(z.string(), z.unknown()).default({}),
 });
 
-export type ScenarioStep = z.infer<typeof STEP_SCHEMA> & { readonly name: string };
+export interface ScenarioStep extends z.infer<typeof STEP_SCHEMA> {
+  readonly name: string;
+  /** The YAML file, relative to this folder. */
+  readonly file: string;
+  /** The rules that the shared test setup causes, and that `rules` therefore need not list. */
+  readonly setupRules: readonly RuleId[];
+}
 export type ClusterScenario = ScenarioStep &
   z.infer<typeof SCENARIO_SCHEMA> & { readonly objects: readonly KubeObject[] };
 
@@ -94,6 +99,23 @@ const applyScenarioDocuments = (
   return objects;
 };
 
+/** A rule is tolerated only while the scenario leaves its cause to the shared setup. */
+const listSetupRules = (
+  step: Pick<ScenarioStep, 'with' | 'files'>,
+  objects: readonly KubeObject[],
+): readonly RuleId[] => {
+  const rules: RuleId[] = [];
+  // The default step lasts only 3 s.
+  if (!('interval' in step.with)) rules.push('interval-short', 'metric-interval-too-long');
+  // Only the base `auto-metrics` has metrics.
+  if (!('metrics' in step.with) && !JSON.stringify(step.files).includes('metrics:'))
+    rules.push('metrics-not-configured');
+  // The base Deployments have no readiness probe.
+  if (!JSON.stringify([objects, step.files, step.with]).includes('readinessProbe'))
+    rules.push('readiness-probe-missing');
+  return rules;
+};
+
 export const listScenarioFiles = (): readonly string[] =>
   globSync('*/**/*.yaml', { cwd: import.meta.dirname, exclude: ['config/*'] }).sort();
 
@@ -103,23 +125,26 @@ export const loadScenario = (file: string): ClusterScenario => {
     .filter((document) => document !== null);
   const scenario = SCENARIO_SCHEMA.parse(first);
   const bases = scenario.base.map(getScenarioBase);
-  return {
-    ...scenario,
-    name: basename(file, '.yaml'),
-    with: Object.assign({}, ...bases.map((base) => base.with), scenario.with),
-    objects: applyScenarioDocuments(
-      bases.flatMap(({ object }) => object ?? []),
-      documents as KubeObject[],
-    ),
-  };
+  const step = { ...scenario, with: Object.assign({}, ...bases.map((base) => base.with), scenario.with) };
+  const objects = applyScenarioDocuments(
+    bases.flatMap(({ object }) => object ?? []),
+    documents as KubeObject[],
+  );
+  return { ...step, name: basename(file, '.yaml'), file, objects, setupRules: listSetupRules(step, objects) };
 };
 
 /**
  * Loads the table of configuration errors. Each row starts from the inputs of the base `deployment`, and may override
  * them.
  */
-export const loadConfigTable = (): readonly ScenarioStep[] =>
-  globSync('config/*.yaml', { cwd: import.meta.dirname })
-    .sort()
-    .flatMap((file) => Object.entries(z.record(z.string(), STEP_SCHEMA).parse(parse(readScenarioFile(file)))))
-    .map(([name, row]) => ({ ...row, name, with: { ...getScenarioBase('deployment').with, ...row.with } }));
+export const loadConfigTable = (): readonly ScenarioStep[] => {
+  const steps: ScenarioStep[] = [];
+  for (const file of globSync('config/*.yaml', { cwd: import.meta.dirname }).sort()) {
+    const rows = z.record(z.string(), STEP_SCHEMA).parse(parse(readScenarioFile(file)));
+    for (const [name, row] of Object.entries(rows)) {
+      const step = { ...row, with: { ...getScenarioBase('deployment').with, ...row.with } };
+      steps.push({ ...step, name, file, setupRules: listSetupRules(step, []) });
+    }
+  }
+  return steps;
+};

@@ -6,6 +6,7 @@ import { expect } from 'vitest';
 import { RULE_CATALOG } from '../../src/findings/catalog/index.ts';
 import type { ReleaseRun, Shop, StepInputs } from '../acceptance/shop.ts';
 import type { ScenarioStep } from './load.ts';
+import { writeScenarioRules } from './update-rules.ts';
 
 /** The timeout is in virtual time. It is long because an ALB takes two minutes for each weight. */
 const JOB_TIMEOUT_MS = 30 * 60_000;
@@ -48,11 +49,19 @@ const collectShownText = ({ shown, annotations, summary, outputs }: ReleaseRun):
 /** Matches `[rule-id]` as it is printed after a message, plain or escaped for Markdown. */
 const PRINTED_RULE_ID_PATTERN = new RegExp(`(?:\\[|&#91;)(${Object.keys(RULE_CATALOG).join('|')})(?:\\]|&#93;)`, 'g');
 
+/** Lists the rule ids that are in `result` or only printed. A setup rule is included only if the scenario lists it. */
+const listReportedRules = (step: ScenarioStep, run: ReleaseRun, shown: string): readonly string[] => {
+  const rules = new Set(run.result.findings.map(({ rule }) => rule));
+  for (const [, rule = ''] of shown.matchAll(PRINTED_RULE_ID_PATTERN)) rules.add(rule);
+  for (const rule of step.setupRules) if (!step.rules.includes(rule)) rules.delete(rule);
+  return [...rules].sort();
+};
+
 export const expectScenarioOutput = (step: ScenarioStep, ends: string, run: ReleaseRun): void => {
   const shown = collectShownText(run);
-  // A rule id counts as reported if it is in `result` or only printed.
-  const printedRuleIds = [...shown.matchAll(PRINTED_RULE_ID_PATTERN)].map(([, rule]) => rule);
-  const rules = [...new Set([...run.result.findings.map(({ rule }) => rule), ...printedRuleIds])].sort();
+  const rules = listReportedRules(step, run, shown);
+  const isUpdate = Boolean(process.env['UPDATE_RULES']);
+  if (isUpdate) writeScenarioRules(step, rules);
   // Rule ids are removed, so that their words do not match `shows` or `hides`.
   const text = shown.replaceAll(PRINTED_RULE_ID_PATTERN, '');
 
@@ -60,10 +69,9 @@ export const expectScenarioOutput = (step: ScenarioStep, ends: string, run: Rele
     {
       ends: `${run.outputs['status']} ${run.outputs['reason-code']}`,
       rules,
-      notFound: step.rules.filter((rule) => !rules.includes(rule)),
       notShown: step.shows.filter((fragment) => !text.includes(fragment)),
       notHidden: step.hides.filter((fragment) => text.includes(fragment)),
     },
     shown,
-  ).toEqual({ ends, rules: step['only-rules']?.toSorted() ?? rules, notFound: [], notShown: [], notHidden: [] });
+  ).toEqual({ ends, rules: isUpdate ? rules : step.rules.toSorted(), notShown: [], notHidden: [] });
 };

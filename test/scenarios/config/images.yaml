@@ -59,7 +59,7 @@ image-as-kustomize-edit-takes-it:
     image: "ghcr.io/acme/web=ghcr.io/acme/web:2"
     metrics: |
       - preset: auto
-  only-rules: [interval-short, invalid-image]
+  rules: [invalid-image]
   shows: [container]
 image-lost-to-a-secret:
   scenario: an image that came out empty is missed, with what empties it
@@ -93,7 +93,7 @@ latest-beside-an-empty-tag:
   with:
     prometheus: "{{store}}"
     image: "ghcr.io/acme/web:latest,ghcr.io/acme/web:"
-  only-rules: [interval-short, invalid-image]
+  rules: [invalid-image]
 list-as-text:
   scenario: the word that GitHub makes of a list is no image
   source: https://github.com/docker/metadata-action/issues/140

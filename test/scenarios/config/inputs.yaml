@@ -92,7 +92,7 @@ canary-percentage:
           steps:
             - uses: acme/canary-rollout@v1
               with: { canary-percentage: '10' }
-  only-rules: [interval-short, unknown-input]
+  rules: [unknown-input]
   shows: ["`weights`"]
 checkbox-for-the-mode:
   scenario: a ticked checkbox for a dry run is told the word that asks for one
@@ -246,7 +246,7 @@ insecure-store:
           steps:
             - uses: acme/canary-rollout@v1
               with: { insecure: 'true' }
-  only-rules: [interval-short, unknown-input]
+  rules: [unknown-input]
   shows: [prometheus-ca]
 kind-of-the-route-typo:
   scenario: a typo in the kind of the route names the one that is near
@@ -292,7 +292,7 @@ lower-case-by-the-shell:
   with:
     prometheus: "{{store}}"
     image: ghcr.io/${GITHUB_REPOSITORY,,}:0.4.2
-  only-rules: [interval-short, invalid-image]
+  rules: [invalid-image]
 match-as-istio-writes-it:
   scenario: a match in the form of Istio is refused with the line that it is here
   source: https://github.com/fluxcd/flagger/issues/517

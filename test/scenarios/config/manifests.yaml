@@ -357,7 +357,7 @@ folder-of-alerts:
       kind: PrometheusRule
       metadata: { name: monitoring }
       spec: { groups: [{ name: monitoring, rules: [{ alert: Lag, expr: lag > 100 }] }] }
-  only-rules: [interval-short, invalid-manifest]
+  rules: [invalid-manifest]
 folder-of-manifests:
   scenario: a folder of manifests is refused with how to make one of them
   source: https://github.com/Azure/k8s-deploy/issues/173
@@ -927,7 +927,7 @@ patch-that-added-a-container:
                 ports:
                   - name: http
                     containerPort: 8080
-  only-rules: [interval-short, invalid-manifest]
+  rules: [invalid-manifest]
   shows: [storefront]
 port-that-a-script-did-not-fill:
   scenario: a port that is still the variable of a script is refused as a placeholder

@@ -11,7 +11,7 @@ alerting-rule-as-metric:
           severity: critical
         annotations:
           summary: Too many errors
-  only-rules: [interval-short, invalid-metric, invalid-type]
+  rules: [invalid-metric, invalid-type]
   shows: [query, max]
   hides: ["`external`"]
 both-versions-read-the-same:
@@ -25,7 +25,7 @@ both-versions-read-the-same:
       - name: errors
         requests: http_requests_total{app="web"}
         failures: http_requests_total{app="web", code=~"5.."}
-  rules: [metric-compares-with-itself]
+  rules: [metric-compares-with-itself, query-same-for-both-versions]
   shows: ["{{pods}}"]
 builtin-of-flagger:
   scenario: Flagger's own success rate, named without a query, is told the preset
@@ -69,7 +69,7 @@ job-with-a-slash-of-the-collector:
       - name: errors
         requests: rate(http_server_request_duration_seconds_count{job="shop/web"}[1h])
         failures: rate(http_server_request_duration_seconds_count{job="shop/web", http_response_status_code=~"5.."}[1h])
-  rules: [metric-compares-with-itself]
+  rules: [metric-compares-with-itself, query-normalised, query-same-for-both-versions]
   shows: ["{{pods}}"]
 limit-of-a-preset:
   scenario: a limit beside a preset is told the key that it has there
@@ -124,7 +124,7 @@ nginx-counters-by-ingress:
       - name: errors
         requests: nginx_ingress_controller_requests{ingress="{{route}}"}
         failures: nginx_ingress_controller_requests{ingress="{{route}}", status=~"5.."}
-  rules: [metric-compares-with-itself]
+  rules: [metric-compares-with-itself, query-same-for-both-versions]
   shows: [errors]
 no-metrics-on-purpose:
   scenario: an empty list of metrics releases nothing unjudged, and is told how to ask for that
@@ -145,7 +145,7 @@ objective-of-pyrra-as-counters:
         requests: http_requests_total{service="web"}
         failures: http_requests_total{service="web",code=~"5.."}
         slo: "99.95"
-  rules: [metric-compares-with-itself]
+  rules: [metric-compares-with-itself, query-same-for-both-versions]
   shows: ["{{pods}}"]
 one-histogram-for-both-versions:
   scenario: a histogram that is the same for both versions, and alone judges, is refused with the placeholder
@@ -156,7 +156,7 @@ one-histogram-for-both-versions:
     metrics: |
       - name: latency
         histogram: http_request_duration_seconds_bucket{namespace="shop"}
-  rules: [metric-compares-with-itself]
+  rules: [metric-compares-with-itself, query-same-for-both-versions]
   shows: ["{{pods}}"]
 query-alone:
   scenario: a query alone, as a script has it in a variable, is told the metric that belongs round it

@@ -272,7 +272,7 @@ pods-of-a-dashboard:
       - name: errors
         query: sum(rate(http_requests_total{namespace="$namespace", pod=~"$pod", code=~"5.."}[$__rate_interval]))
         max: 1
-  rules: [query-unexpanded-variable]
+  rules: [query-unexpanded-variable, query-normalised, query-same-for-both-versions]
   shows: ["{{pods}}", "{{namespace}}"]
 quantile-without-le:
   scenario: a percentile whose sum drops the buckets is refused with what is missing
@@ -455,7 +455,7 @@ variables-of-a-dashboard:
           /
           sum(rate(http_requests_total{kubernetes_namespace="$namespace", kubernetes_pod_name=~"$workload"}[1m]))
         min: 0.99
-  rules: [query-unexpanded-variable]
+  rules: [query-unexpanded-variable, query-same-for-both-versions]
   shows: ["{{namespace}}", "$workload"]
 variables-of-a-metric-template:
   scenario: a query with the variables of a template of Flagger is told to write their values

@@ -5,6 +5,7 @@ with:
   service: web-stable
   route: alb/web
 ends: promoted completed
+rules: [bypass-service]
 ---
 apiVersion: v1
 kind: Service

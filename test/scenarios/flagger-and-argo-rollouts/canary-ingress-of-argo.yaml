@@ -3,7 +3,7 @@ source: https://github.com/argoproj/argo-rollouts/issues/4751
 base: [deployment, service, ingress]
 users: ingress/web
 ends: rejected route-unsupported
-rules: [nginx-canary-exists]
+rules: [nginx-canary-exists, bypass-service, router-end-of-life]
 shows: [web-web-canary]
 ---
 apiVersion: v1

@@ -3,7 +3,7 @@ source: https://github.com/argoproj/argo-rollouts/issues/3088
 base: [deployment, service, auto-metrics]
 users: virtualservice/web
 ends: rejected route-unsupported
-rules: [route-canary-backend-exists]
+rules: [route-canary-backend-exists, preset-auto-selected]
 shows: [web-canary, weight 0]
 hides: [route-already-split]
 ---

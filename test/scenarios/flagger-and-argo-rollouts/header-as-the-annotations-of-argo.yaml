@@ -6,6 +6,7 @@ with:
   preview: 'header X-Canary: iwantsit'
 users: ingress/web
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 kind: Ingress
 metadata:

@@ -9,6 +9,7 @@ with:
   weights: 20, 40, 60
 users: virtualservice/rollouts-demo-vsvc
 ends: promoted completed
+rules: [bypass-service, preset-auto-selected, route-splits-connections]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -5,7 +5,7 @@ with:
   deployment: myapp
   route: nginx/myapp
 ends: rejected route-not-found
-rules: [route-no-stable-backend]
+rules: [route-no-stable-backend, router-end-of-life]
 shows: [myapp-primary]
 ---
 apiVersion: apps/v1

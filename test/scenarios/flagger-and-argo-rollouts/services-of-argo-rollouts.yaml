@@ -3,6 +3,7 @@ source: https://github.com/argoproj/argo-rollouts/issues/4569
 base: [deployment, auto-metrics]
 users: httproute/web
 ends: promoted completed
+rules: [bypass-service, preset-auto-selected]
 ---
 apiVersion: v1
 kind: Service

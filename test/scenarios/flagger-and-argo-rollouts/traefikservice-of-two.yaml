@@ -2,6 +2,7 @@ scenario: a TraefikService with a second Service at weight 0, as Argo Rollouts w
 source: https://github.com/argoproj/argo-rollouts/issues/516
 base: [deployment, service]
 ends: promoted completed
+rules: [traefik-empty-services]
 shows: [traefikservice/web]
 ---
 apiVersion: v1

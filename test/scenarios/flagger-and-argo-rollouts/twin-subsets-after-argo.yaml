@@ -5,6 +5,7 @@ with:
   route: virtualservice/web
 users: virtualservice/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 apiVersion: networking.istio.io/v1beta1
 kind: DestinationRule

@@ -7,6 +7,7 @@ with:
   interval: 20s
 users: httproute/web
 ends: promoted completed
+rules: [bypass-service, preset-auto-selected, route-weights-scaled]
 shows: [web-canary-service]
 ---
 apiVersion: v1

@@ -7,6 +7,7 @@ with:
   route: nginx/stubapi
 users: ingress/stubapi
 ends: promoted completed
+rules: [flux-v1-managed, preset-auto-selected, router-end-of-life]
 shows: [Flux 1, "until: promotion"]
 ---
 apiVersion: apps/v1

@@ -6,6 +6,7 @@ with:
   deployment: echo
 users: httproute/echo
 ends: promoted completed
+rules: [gitops-owns-route, preset-auto-selected]
 shows: [ignoreDifferences]
 ---
 apiVersion: apps/v1

@@ -31,7 +31,7 @@ files:
               valueFrom:
                 secretKeyRef: {name: web, key: key}
 ends: rejected owned-by-controller
-rules: [gitops-owns-stable]
+rules: [gitops-owns-stable, router-end-of-life]
 shows: ["until: promotion", Argo CD]
 ---
 apiVersion: v1

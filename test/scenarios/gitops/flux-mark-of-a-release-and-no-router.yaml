@@ -5,6 +5,7 @@ with:
   route: replicas
 users: service/web
 ends: promoted completed
+rules: [autoscaler-frozen, flux-v1-managed, preset-auto-selected]
 shows: [Flux]
 ---
 kind: Deployment

@@ -2,6 +2,7 @@ scenario: a Deployment whose image Keel keeps at the newest tag is told that Kee
 source: https://github.com/stakater/Reloader/issues/870
 base: [deployment, service, httproute]
 ends: promoted completed
+rules: [keel-policy]
 shows: [keel.sh/policy]
 ---
 kind: Deployment

@@ -7,6 +7,7 @@ with:
   ready-timeout: 15m
 users: httproute/web
 ends: paused paused
+rules: [gitops-owns-route, preset-auto-selected]
 shows: [resume]
 ---
 kind: Deployment

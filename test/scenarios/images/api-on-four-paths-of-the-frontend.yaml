@@ -4,6 +4,7 @@ with:
   image: ghcr.io/acme/web:2
   deployment: web-api
 ends: promoted completed
+rules: [helm-managed, image-container-left-behind, router-end-of-life]
 shows: [migrate-db]
 ---
 apiVersion: apps/v1

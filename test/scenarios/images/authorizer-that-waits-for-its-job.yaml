@@ -7,6 +7,7 @@ with:
   route: nginx/web
 users: ingress/web
 ends: promoted completed
+rules: [helm-managed, preset-auto-selected, router-end-of-life]
 hides: ["wait="]
 ---
 apiVersion: v1

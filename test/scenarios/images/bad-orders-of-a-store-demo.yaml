@@ -9,6 +9,7 @@ with:
   interval: 30s
 users: service/orders
 ends: rolled-back metric-failed
+rules: [image-stable-mutable-tag, preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

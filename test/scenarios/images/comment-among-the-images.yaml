@@ -7,3 +7,4 @@ with:
     ghcr.io/acme/web:2
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]

@@ -5,6 +5,7 @@ with:
   image: website=123456789012.dkr.ecr.us-east-2.amazonaws.com/ssr:bc26f98b47e
 users: ingress/website
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -7,6 +7,7 @@ with:
   namespace: shop
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 kind: Deployment
 spec:

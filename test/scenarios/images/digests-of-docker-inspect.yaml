@@ -5,3 +5,4 @@ with:
   image: '[ghcr.io/acme/web@sha256:3f9a1c7e3f9a1c7e3f9a1c7e3f9a1c7e3f9a1c7e3f9a1c7e3f9a1c7e3f9a1c7e]'
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]

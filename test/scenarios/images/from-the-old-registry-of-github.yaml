@@ -5,6 +5,7 @@ with:
   image: ghcr.io/acme/shop/web:2
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 kind: Deployment
 spec:

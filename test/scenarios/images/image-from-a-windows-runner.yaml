@@ -5,3 +5,4 @@ with:
   image: "ghcr.io/acme/web:2\r\n"
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]

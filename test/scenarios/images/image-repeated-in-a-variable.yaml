@@ -6,6 +6,7 @@ with:
   deployment: hello-kubernetes-web
 users: ingress/web
 ends: promoted completed
+rules: [helm-managed, preset-auto-selected, router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

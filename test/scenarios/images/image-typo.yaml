@@ -5,5 +5,5 @@ with:
   image: registry.example/web:2-missing
 users: httproute/web
 ends: rolled-back canary-not-ready
-only-rules: [interval-short, preset-auto-selected, readiness-probe-missing]
+rules: [preset-auto-selected]
 shows: ["container web: registry.example/web:2-missing", "**What to do next**"]

@@ -8,7 +8,7 @@ with:
     web=acme.azurecr.io/web:0.1.0-preview.32
 users: httproute/web
 ends: rejected invalid-config
-rules: [image-container-missing]
+rules: [image-container-missing, preset-auto-selected]
 shows: [jobs, api]
 ---
 kind: Deployment

@@ -7,6 +7,7 @@ with:
   route: replicas
 users: service/web-nodeport
 ends: promoted completed
+rules: [image-stable-mutable-tag, preset-auto-selected]
 ---
 apiVersion: v1
 kind: Secret

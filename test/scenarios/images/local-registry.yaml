@@ -5,3 +5,4 @@ with:
   image: localhost:5001/web:2
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]

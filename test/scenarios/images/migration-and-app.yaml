@@ -6,7 +6,6 @@ with:
     migrate=ghcr.io/acme/web:2
     web=ghcr.io/acme/web:2
 ends: promoted completed
-only-rules: [interval-short, metrics-not-configured, readiness-probe-missing]
 ---
 kind: Deployment
 spec:

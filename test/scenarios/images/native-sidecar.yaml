@@ -5,7 +5,6 @@ with:
   deployment: app
 users: httproute/app
 ends: promoted completed
-only-rules: [interval-short, metrics-not-configured, readiness-probe-missing]
 ---
 apiVersion: apps/v1
 kind: Deployment

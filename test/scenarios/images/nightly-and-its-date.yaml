@@ -7,6 +7,7 @@ with:
     ghcr.io/acme/web:nightly-20260430
 users: httproute/web
 ends: promoted completed
+rules: [image-several-tags, image-stable-mutable-tag, preset-auto-selected]
 shows: [nightly-20260430]
 ---
 kind: Deployment

@@ -6,6 +6,7 @@ with:
   deployment: demo-frontend
 users: ingress/demo-frontend
 ends: promoted completed
+rules: [helm-managed, preset-auto-selected, router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -5,4 +5,5 @@ with:
   image: acme/web:2
 users: httproute/web
 ends: promoted completed
+rules: [image-without-registry, preset-auto-selected]
 shows: [ghcr.io/acme/web, registry]

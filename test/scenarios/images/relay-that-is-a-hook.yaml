@@ -6,6 +6,7 @@ with:
     sentry-relay-init=getsentry/relay:25.7.0
   deployment: sentry-relay
 ends: promoted completed
+rules: [helm-managed, router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -6,6 +6,7 @@ with:
   deployment: web
 users: ingress/web
 ends: promoted completed
+rules: [helm-managed, pdb-blocks-eviction, preset-auto-selected, router-end-of-life]
 hides: ["reloader:2"]
 ---
 apiVersion: v1

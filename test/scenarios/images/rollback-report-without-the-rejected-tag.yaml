@@ -5,6 +5,7 @@ with:
   image: ghcr.io/acme/web:2-crash
   ready-timeout: 20s
 ends: rolled-back canary-not-ready
+rules: [helm-managed, image-container-left-behind, image-worker-left-behind]
 shows: [helm upgrade, set image deployment/worker, "migrate=IMAGE"]
 hides: ["=2-crash", "=ghcr.io/acme/web:2-crash"]
 ---

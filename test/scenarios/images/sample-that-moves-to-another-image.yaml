@@ -6,6 +6,7 @@ with:
   deployment: httpbin
 users: virtualservice/httpbin
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 apiVersion: v1
 kind: ServiceAccount

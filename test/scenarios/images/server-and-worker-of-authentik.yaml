@@ -5,6 +5,7 @@ with:
   deployment: authentik-server
 users: ingress/authentik-server
 ends: promoted completed
+rules: [image-worker-left-behind, router-end-of-life]
 shows: [authentik-worker]
 ---
 apiVersion: apps/v1

@@ -9,6 +9,7 @@ with:
   until: 20
 users: service/rollouts-demo
 ends: paused paused
+rules: [preset-auto-selected]
 shows: [resume]
 ---
 apiVersion: apps/v1

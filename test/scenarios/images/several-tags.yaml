@@ -9,5 +9,5 @@ with:
   deployment: deployment/web
 users: httproute/web
 ends: promoted completed
-rules: [image-several-tags]
+rules: [image-several-tags, preset-auto-selected]
 shows: [3 tags, "web:sha-860c190"]

@@ -5,7 +5,7 @@ with:
   image: acme/web:20260926120000f3a91c
 users: httproute/web
 ends: promoted completed
-only-rules: [interval-short, preset-auto-selected, readiness-probe-missing]
+rules: [preset-auto-selected]
 ---
 kind: Deployment
 spec:

@@ -6,5 +6,5 @@ with:
   image: sha-860c190
 users: httproute/web
 ends: planned planned
-rules: [image-name-suspect]
+rules: [image-name-suspect, image-mutable-tag]
 shows: [may be rolled back]

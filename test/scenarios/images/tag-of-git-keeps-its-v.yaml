@@ -5,6 +5,7 @@ with:
   image: ghcr.io/acme/web:v2.6.0-missing
 users: httproute/web
 ends: rolled-back canary-not-ready
+rules: [preset-auto-selected]
 shows: [v2.6.0-missing, ImagePullBackOff]
 ---
 kind: Deployment

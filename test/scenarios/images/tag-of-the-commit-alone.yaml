@@ -5,5 +5,5 @@ with:
   command: plan
   image: sha-18c0499
 ends: planned planned
-rules: [image-name-suspect]
+rules: [image-name-suspect, image-mutable-tag]
 shows: [may be rolled back]

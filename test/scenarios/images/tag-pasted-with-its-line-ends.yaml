@@ -5,3 +5,4 @@ with:
   image: "web=ghcr.io/acme/web:5.1.x-12-gefa26ad\n\n"
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]

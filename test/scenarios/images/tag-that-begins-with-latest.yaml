@@ -5,4 +5,4 @@ with:
   image: ghcr.io/acme/web:latest-5c1f0e7b2a9d4c3e8f6a1b0d9c8e7f6a5b4c3d2e
 users: httproute/web
 ends: promoted completed
-only-rules: [interval-short, preset-auto-selected, readiness-probe-missing]
+rules: [preset-auto-selected]

@@ -9,4 +9,5 @@ with:
     ]
 users: httproute/web
 ends: promoted completed
+rules: [image-several-tags]
 shows: [sha-4b4f1f1]

@@ -5,4 +5,5 @@ with:
   image: registry.example/web:main,registry.example/web:sha-860c190
 users: httproute/web
 ends: promoted completed
+rules: [image-several-tags, preset-auto-selected]
 shows: ["web:sha-860c190"]

@@ -7,6 +7,7 @@ with:
   namespace: shop
 users: ingress/shop-web
 ends: promoted completed
+rules: [helm-managed, preset-auto-selected, router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

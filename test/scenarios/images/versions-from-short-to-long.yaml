@@ -9,6 +9,7 @@ with:
     acme/web:1.15.0
 users: httproute/web
 ends: promoted completed
+rules: [image-several-tags, preset-auto-selected]
 shows: [1.15.0]
 ---
 kind: Deployment

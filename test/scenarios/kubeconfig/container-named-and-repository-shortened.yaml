@@ -22,6 +22,7 @@ files:
       context: {cluster: prod, user: prod, namespace: shop}
     current-context: prod
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 kind: Deployment
 spec:

@@ -15,5 +15,5 @@ files:
     contexts: [{ name: prod, context: { cluster: prod, user: prod } }]
     current-context: prod
 ends: rejected cluster-unreachable
-only-rules: [interval-short, kubeconfig-unknown-context]
+rules: [kubeconfig-unknown-context]
 shows: [gke_acme_europe-west1-b_prod, prod, "`context`"]

@@ -21,3 +21,4 @@ with:
     preferences: {}
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]

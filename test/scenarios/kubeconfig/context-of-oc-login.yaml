@@ -5,6 +5,7 @@ with:
   route: replicas
 users: service/web
 ends: promoted completed
+rules: [preset-auto-selected]
 env:
   KUBECONFIG: '{{workspace}}/kubeconfig.yaml'
 files:

@@ -29,3 +29,4 @@ env:
   KUBECONFIG: "{{workspace}}/base.yaml:{{workspace}}/prod.yaml"
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]

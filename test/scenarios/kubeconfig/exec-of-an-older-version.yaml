@@ -17,3 +17,4 @@ with:
             args: ['{"apiVersion":"client.authentication.k8s.io/v1beta1","kind":"ExecCredential","status":{"token":"{{token}}"}}']
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]

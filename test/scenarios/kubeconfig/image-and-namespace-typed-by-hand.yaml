@@ -23,6 +23,7 @@ files:
       context: {cluster: c, user: u, namespace: shop}
     current-context: prod
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 apiVersion: v1
 kind: Namespace

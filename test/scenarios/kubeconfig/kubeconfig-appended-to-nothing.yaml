@@ -21,3 +21,4 @@ env:
   KUBECONFIG: ":{{workspace}}/kube.yaml"
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]

@@ -129,7 +129,7 @@ files:
                 name: frontend
                 port: {number: 80}
 ends: rejected unsafe-strategy
-rules: [pvc-read-write-once]
+rules: [pvc-read-write-once, manifest-unreleased-objects, router-end-of-life]
 shows: [PersistentVolumeClaim/data]
 ---
 apiVersion: v1

@@ -39,3 +39,4 @@ files:
     }
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]

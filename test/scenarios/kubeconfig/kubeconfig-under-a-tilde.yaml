@@ -6,6 +6,7 @@ with:
   kubeconfig: ~/.kube/config
 users: ingress/web
 ends: promoted completed
+rules: [preset-auto-selected, router-end-of-life]
 env:
   HOME: '{{workspace}}/home'
 files:

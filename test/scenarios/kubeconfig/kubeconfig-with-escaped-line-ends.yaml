@@ -5,3 +5,4 @@ with:
   kubeconfig: "apiVersion: v1\\nkind: Config\\nclusters:\\n  - name: prod\\n    cluster: { server: \"{{server}}\", insecure-skip-tls-verify: true }\\nusers:\\n  - name: ci\\n    user: { token: \"{{token}}\" }\\ncontexts:\\n  - name: prod\\n    context: { cluster: prod, user: ci, namespace: shop }\\ncurrent-context: prod\\n"
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]

@@ -5,6 +5,7 @@ with:
   namespace: shop
 users: ingress/web
 ends: promoted completed
+rules: [preset-auto-selected, router-end-of-life]
 env:
   KUBECONFIG: '{{workspace}}/kubeconfig_17'
 files:

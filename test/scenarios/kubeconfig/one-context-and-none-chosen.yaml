@@ -10,3 +10,4 @@ with:
     users: [{ name: deploy, user: { token: "{{token}}" } }]
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]

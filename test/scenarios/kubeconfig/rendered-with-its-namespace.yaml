@@ -69,6 +69,7 @@ files:
                 name: web-svc
                 port: {number: 8080}
 ends: promoted completed
+rules: [manifest-uncompared-objects, router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

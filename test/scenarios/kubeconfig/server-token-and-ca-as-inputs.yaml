@@ -16,6 +16,6 @@ files:
           - uses: acme/canary-rollout@v1
             with: { server: "{{server}}", token: sandbox-reader-52be07a1, ca: "LS0tLS1CRUdJTg==" }
 ends: rejected invalid-config
-only-rules: [interval-short, unknown-input]
+rules: [unknown-input]
 shows: [kubeconfig]
 hides: [sandbox-reader-52be07a1]

@@ -5,6 +5,7 @@ with:
   deployment: web
   route: nginx/web
 ends: promoted completed
+rules: [helm-managed, progress-deadline-short, router-end-of-life]
 shows: [progressDeadlineSeconds]
 ---
 apiVersion: apps/v1

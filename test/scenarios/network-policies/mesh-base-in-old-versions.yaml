@@ -8,6 +8,7 @@ with:
   interval: 30s
 users: virtualservice/shop-web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -7,6 +7,7 @@ with:
   route: replicas
 users: service/web-prod
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 apiVersion: v1
 kind: ConfigMap

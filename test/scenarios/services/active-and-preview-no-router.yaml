@@ -8,7 +8,7 @@ with:
   keep-stable: 900s
 users: service/web-active
 ends: promoted completed
-rules: [selector-chosen, bypass-service]
+rules: [selector-chosen, bypass-service, preset-auto-selected]
 shows: [web-active, web-preview]
 ---
 kind: Deployment

@@ -3,6 +3,7 @@ source: https://github.com/carvel-dev/kapp/issues/753
 base: [deployment]
 users: ingress/web
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 kind: Deployment
 metadata: { labels: { kapp.k14s.io/app: "1700000000000000000", kapp.k14s.io/association: v1.4f2a } }

@@ -5,6 +5,7 @@ with:
   image: registry.example/web:2-bad50
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected, route-partial-split]
 ---
 kind: Deployment
 spec:

@@ -3,6 +3,7 @@ source: https://github.com/Azure-Samples/holiday-peak-hub/pull/175
 base: [deployment, service, ingress, auto-metrics]
 users: ingress/web
 ends: promoted completed
+rules: [preset-auto-selected, router-end-of-life]
 ---
 kind: Deployment
 spec:

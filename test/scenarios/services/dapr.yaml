@@ -6,6 +6,7 @@ with:
   deployment: orders
 users: httproute/orders
 ends: promoted completed
+rules: [bypass-service, preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

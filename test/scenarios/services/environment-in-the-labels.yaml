@@ -3,6 +3,7 @@ source: https://github.com/fluxcd/flagger/issues/1227
 base: [deployment]
 users: ingress/web
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 kind: Deployment
 spec:

@@ -6,6 +6,7 @@ with:
   deployment: web-live
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

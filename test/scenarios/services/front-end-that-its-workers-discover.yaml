@@ -5,6 +5,7 @@ with:
   deployment: web
 users: ingress/web
 ends: promoted completed
+rules: [bypass-service, helm-managed, image-worker-left-behind, router-end-of-life]
 shows:
   - web-discovery
 ---

@@ -6,6 +6,7 @@ with:
   deployment: logs-gateway
 users: ingress/web
 ends: promoted completed
+rules: [helm-managed, pod-anti-affinity, preset-auto-selected, router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -6,7 +6,7 @@ with:
   weights: ""
   interval: 3s
 ends: rejected route-not-found
-rules: [route-none-found]
+rules: [route-none-found, interval-short]
 shows: ["route: replicas", "`weights: 50`"]
 ---
 apiVersion: apps/v1

@@ -6,6 +6,7 @@ with:
   deployment: storefront-v3
 users: httproute/public
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

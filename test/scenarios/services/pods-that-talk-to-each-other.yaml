@@ -3,6 +3,7 @@ source: https://github.com/fluxcd/flagger/issues/1312
 base: [deployment, service]
 users: httproute/web
 ends: promoted completed
+rules: [bypass-service]
 ---
 kind: Deployment
 spec:

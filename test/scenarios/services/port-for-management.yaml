@@ -3,6 +3,7 @@ source: Spring Boot, with management.server.port
 base: [deployment]
 users: ingress/web
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 kind: Deployment
 spec:

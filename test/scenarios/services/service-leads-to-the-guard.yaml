@@ -4,6 +4,7 @@ with:
   image: ghcr.io/acme/web:2
   deployment: web
 ends: promoted completed
+rules: [helm-managed, router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

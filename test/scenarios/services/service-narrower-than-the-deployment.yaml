@@ -3,6 +3,7 @@ source: pmint93/helm-charts, charts/metabase/templates/deployment.yaml
 base: [deployment, service, ingress, auto-metrics]
 users: ingress/web
 ends: promoted completed
+rules: [helm-managed, preset-auto-selected, router-end-of-life]
 ---
 kind: Deployment
 metadata:

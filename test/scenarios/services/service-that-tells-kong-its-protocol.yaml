@@ -3,6 +3,7 @@ source: https://github.com/Kong/kong-operator/issues/3750
 base: [deployment-own-registry, service, httproute, auto-metrics]
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 kind: Deployment
 spec:

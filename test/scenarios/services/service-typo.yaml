@@ -5,5 +5,5 @@ with:
   service: wbe
 users: httproute/web
 ends: rejected service-not-found
-only-rules: [interval-short, metrics-not-configured, service-missing]
+rules: [service-missing]
 shows: [Service shop/wbe, '"web"']

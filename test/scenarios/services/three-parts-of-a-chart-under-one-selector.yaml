@@ -5,7 +5,7 @@ with:
   deployment: web
   service: web
 ends: promoted completed
-only-rules: [helm-managed, image-worker-left-behind, interval-short, metrics-not-configured, readiness-probe-missing, router-end-of-life]
+rules: [helm-managed, image-worker-left-behind, router-end-of-life]
 shows: [deployment/jobs]
 ---
 apiVersion: apps/v1

@@ -2,7 +2,7 @@ scenario: an app with two Services and no route is not taken for a queue worker
 source: GoogleCloudPlatform/microservices-demo, kustomize build
 base: [deployment-own-registry, service-unnamed-port]
 ends: rejected ambiguous-service
-only-rules: [interval-short, metrics-not-configured, service-ambiguous]
+rules: [service-ambiguous]
 shows: ["route: replicas"]
 ---
 apiVersion: v1

@@ -4,7 +4,7 @@ with:
   image: ghcr.io/acme/app:2
   deployment: app-web
 ends: rejected ambiguous-service
-rules: [service-shared]
+rules: [service-shared, image-worker-left-behind]
 ---
 apiVersion: apps/v1
 kind: Deployment

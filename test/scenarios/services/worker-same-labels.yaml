@@ -5,6 +5,7 @@ with:
   deployment: app-web
 users: httproute/app
 ends: promoted completed
+rules: [image-worker-left-behind]
 shows: ['set image deployment/app-worker worker="$(kubectl -n shop get deployment/app-web']
 ---
 apiVersion: apps/v1

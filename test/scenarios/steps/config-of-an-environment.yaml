@@ -7,3 +7,4 @@ files:
   .github/canary.production.yml: "# production\nroute: httproute/web\nmetrics:\n  - preset: auto\n"
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]

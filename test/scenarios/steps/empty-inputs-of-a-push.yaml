@@ -10,3 +10,4 @@ with:
   allow: ""
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]

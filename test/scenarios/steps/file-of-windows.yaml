@@ -8,3 +8,4 @@ users: httproute/web
 files:
   .github/canary.yaml: "\uFEFFdeployment: web\r\nroute: HTTPRoute/web\r\nweights: 20% 50%\r\nmetrics:\r\n  - preset: auto\r\n"
 ends: promoted completed
+rules: [preset-auto-selected]

@@ -10,4 +10,5 @@ with:
     - { weight: 50, interval: 3s, approval: true }
 users: httproute/web
 ends: rolled-back approval-timeout
+rules: [interval-short, preset-auto-selected]
 shows: [resume]

@@ -5,3 +5,4 @@ with:
   interval: 3 seconds
 users: httproute/web
 ends: promoted completed
+rules: [interval-short]

@@ -6,3 +6,4 @@ with:
   interval: 1s
 users: httproute/web
 ends: promoted completed
+rules: [interval-short, preset-auto-selected]

@@ -12,5 +12,5 @@ files:
   .github/canary.yaml: |
     deployment: old
 ends: promoted completed
-rules: [config-file-shadowed]
+rules: [config-file-shadowed, preset-auto-selected]
 shows: ["`.github/canary.yaml`"]

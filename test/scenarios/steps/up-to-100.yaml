@@ -5,3 +5,4 @@ with:
   weights: 50, 100
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]

@@ -58,6 +58,7 @@ files:
                 memory: 2048Mi
 users: service/edge
 ends: promoted completed
+rules: [helm-managed]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -58,6 +58,7 @@ files:
       restartPolicy: Never
 users: httproute/web
 ends: promoted completed
+rules: [manifest-uncompared-objects]
 shows: [Job]
 ---
 apiVersion: apps/v1

@@ -50,6 +50,7 @@ files:
           volumes:
 users: httproute/shop-web
 ends: promoted completed
+rules: [helm-managed, preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -60,6 +60,7 @@ files:
           containers: [{ name: migrate, image: ghcr.io/berriai/litellm-database:main-v1.75.0 }]
 users: ingress/litellm
 ends: promoted completed
+rules: [helm-managed, manifest-env-reference, manifest-uncompared-objects, router-end-of-life]
 shows: [Job]
 ---
 apiVersion: apps/v1

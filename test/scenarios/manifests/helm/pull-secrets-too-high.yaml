@@ -49,6 +49,7 @@ files:
               containerPort: 8080
 users: httproute/shop-web
 ends: promoted completed
+rules: [helm-managed, manifest-misplaced-field, preset-auto-selected]
 shows: [imagePullSecrets]
 ---
 apiVersion: apps/v1

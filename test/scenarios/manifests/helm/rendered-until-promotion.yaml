@@ -90,6 +90,7 @@ files:
             - check
 users: ingress/shop-web
 ends: paused paused
+rules: [helm-managed, manifest-unreleased-objects, preset-auto-selected, router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

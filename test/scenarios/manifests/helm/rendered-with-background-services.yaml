@@ -78,6 +78,7 @@ files:
                 - { name: HOME, value: /home/flows }
 users: ingress/web
 ends: promoted completed
+rules: [manifest-unreleased-objects, preset-auto-selected, router-end-of-life]
 shows: [background]
 ---
 apiVersion: apps/v1

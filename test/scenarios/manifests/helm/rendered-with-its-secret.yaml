@@ -102,6 +102,7 @@ files:
                   number: 80
 users: ingress/shop-web
 ends: rolled-back metric-failed
+rules: [helm-managed, manifest-uncompared-objects, preset-auto-selected, router-end-of-life]
 hides: [made-up-pass-7741]
 ---
 apiVersion: v1

@@ -47,7 +47,7 @@ files:
               containerPort: 8080
 users: httproute/shop-web
 ends: rejected invalid-config
-rules: [helm-release-name]
+rules: [helm-release-name, manifest-unreleased-objects]
 shows: [release-name-web]
 ---
 apiVersion: apps/v1

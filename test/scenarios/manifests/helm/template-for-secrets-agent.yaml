@@ -55,6 +55,7 @@ files:
               containerPort: 8080
 users: httproute/shop-web
 ends: promoted completed
+rules: [helm-managed, preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -67,6 +67,7 @@ files:
                 name: web
                 port: {number: 8080}
 ends: promoted completed
+rules: [route-version-affinity, router-end-of-life]
 shows: [affinity]
 ---
 apiVersion: v1

@@ -25,6 +25,7 @@ files:
             name: proxy
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]
 ---
 kind: Deployment
 spec:

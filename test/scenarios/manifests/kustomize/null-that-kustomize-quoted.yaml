@@ -24,4 +24,5 @@ files:
               ports: [{ name: http, containerPort: 8080 }]
 users: httproute/web
 ends: promoted completed
+rules: [manifest-unreleased-fields, preset-auto-selected]
 shows: [strategy]

@@ -54,7 +54,7 @@ files:
                 name: database
 users: httproute/shop-web
 ends: rejected invalid-config
-rules: [reference-missing]
+rules: [reference-missing, preset-auto-selected]
 shows: [database-8g5tk2m7fc]
 ---
 apiVersion: v1

@@ -24,7 +24,7 @@ files:
                   valueFrom: { configMapKeyRef: { name: texts, key: greeting } }
 users: httproute/web
 ends: rejected invalid-config
-rules: [reference-missing]
+rules: [reference-missing, preset-auto-selected]
 shows: [texts, prod-texts]
 ---
 apiVersion: v1

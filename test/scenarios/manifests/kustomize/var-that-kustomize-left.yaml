@@ -24,6 +24,7 @@ files:
                   value: https://$(SITE_HOST)/shop
 users: httproute/web
 ends: promoted completed
+rules: [manifest-env-reference, preset-auto-selected]
 shows: [PUBLIC_URL]
 ---
 kind: Deployment

@@ -34,6 +34,7 @@ files:
                 - { name: KEY_12, valueFrom: { secretKeyRef: { name: web, key: KEY_12 } } }
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 apiVersion: v1
 kind: Secret

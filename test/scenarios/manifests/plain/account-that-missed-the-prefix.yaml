@@ -34,7 +34,7 @@ files:
                 - name: http
                   containerPort: 8080
 ends: rejected refused-by-cluster
-rules: [api-rejected]
+rules: [api-rejected, manifest-uncompared-objects, preset-auto-selected]
 shows: [runner, not found]
 ---
 apiVersion: v1

@@ -21,6 +21,7 @@ files:
               ports: [{ name: http, containerPort: 8080 }]
 users: httproute/web
 ends: promoted completed
+rules: [manifest-drops-fields, preset-auto-selected]
 shows: [serviceAccount]
 ---
 apiVersion: v1

@@ -9,6 +9,7 @@ with:
   manifest: k8s/app.yaml
 users: service/tally
 ends: promoted completed
+rules: [autoscaler-frozen, manifest-unreleased-objects, preset-auto-selected]
 files:
   k8s/app.yaml: |
     apiVersion: apps/v1

@@ -28,4 +28,4 @@ files:
               securityContext: { readOnlyRootFilesystem: true }
 users: httproute/web
 ends: promoted completed
-only-rules: [interval-short, preset-auto-selected, readiness-probe-missing]
+rules: [preset-auto-selected]

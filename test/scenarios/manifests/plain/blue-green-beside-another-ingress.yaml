@@ -76,6 +76,7 @@ files:
                 port: {number: 80}
 users: ingress/web
 ends: promoted completed
+rules: [router-end-of-life]
 hides: [nginx/docs]
 ---
 kind: Deployment

@@ -32,4 +32,5 @@ files:
               containers: [{ name: tidy-up }, { name: tidy, image: ghcr.io/acme/web }]
 users: httproute/web
 ends: promoted completed
+rules: [manifest-unreleased-objects, preset-auto-selected]
 shows: [CronJob]

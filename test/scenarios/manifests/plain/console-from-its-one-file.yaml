@@ -57,6 +57,7 @@ files:
           containers: [{ name: scraper, image: kubernetesui/metrics-scraper:v1.0.6, ports: [{ containerPort: 8000 }] }]
 users: ingress/dashboard
 ends: promoted completed
+rules: [manifest-uncompared-objects, router-end-of-life]
 ---
 apiVersion: v1
 kind: ServiceAccount

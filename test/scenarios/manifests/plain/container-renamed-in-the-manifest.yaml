@@ -28,6 +28,7 @@ files:
                 - name: http
                   containerPort: 8080
 ends: promoted completed
+rules: [manifest-drops-fields, preset-auto-selected]
 shows: ["containers[front]"]
 ---
 kind: Deployment

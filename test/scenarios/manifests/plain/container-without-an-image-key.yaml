@@ -6,6 +6,7 @@ with:
   manifest: k8s/app.yaml
 users: ingress/web
 ends: promoted completed
+rules: [preset-auto-selected, router-end-of-life]
 files:
   k8s/app.yaml: |
     apiVersion: apps/v1

@@ -34,7 +34,7 @@ files:
           volumes: [{ name: start, configMap: { name: start } }]
 users: httproute/web
 ends: promoted completed
-only-rules: [interval-short, preset-auto-selected, readiness-probe-missing]
+rules: [preset-auto-selected]
 ---
 apiVersion: v1
 kind: ConfigMap

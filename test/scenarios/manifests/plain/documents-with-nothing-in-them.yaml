@@ -33,3 +33,4 @@ files:
     ---
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]

@@ -48,3 +48,4 @@ files:
     kind: List
     metadata: { resourceVersion: "" }
 ends: promoted completed
+rules: [manifest-unreleased-fields]

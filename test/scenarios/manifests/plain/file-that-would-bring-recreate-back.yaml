@@ -23,5 +23,6 @@ files:
               ports: [{ name: http, containerPort: 8080 }]
 users: httproute/web
 ends: promoted completed
+rules: [manifest-unreleased-fields]
 shows: [Recreate]
 hides: [Apply them in your own deploy step]

@@ -23,6 +23,6 @@ files:
               image: registry.example/web:1
               ports: [{ name: http, containerPort: 8080 }]
 ends: rejected refused-by-cluster
-only-rules: [api-rejected, interval-short, manifest-uncompared-objects, metrics-not-configured]
+rules: [api-rejected, manifest-uncompared-objects]
 shows: [web.yaml, line 1]
 hides: [Fix what the API server rejected]

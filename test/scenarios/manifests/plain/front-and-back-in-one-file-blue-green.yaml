@@ -8,6 +8,7 @@ with:
   weights: "10"
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 files:
   app.yaml: |
     apiVersion: apps/v1

@@ -26,7 +26,6 @@ files:
     spec: { selector: { app: ngtest }, ports: [{ name: http, port: 80, targetPort: 80, protocol: TCP }] }
 users: service/ngtest
 ends: promoted completed
-only-rules: [interval-short, metrics-not-configured, readiness-probe-missing]
 ---
 apiVersion: apps/v1
 kind: Deployment

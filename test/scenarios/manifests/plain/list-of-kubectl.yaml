@@ -33,3 +33,4 @@ files:
       resourceVersion: ""
 users: httproute/web
 ends: promoted completed
+rules: [manifest-unreleased-fields]

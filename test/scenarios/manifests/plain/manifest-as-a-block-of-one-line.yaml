@@ -32,6 +32,7 @@ files:
       - {name: http, port: 80, targetPort: 8080}
 users: ingress/api
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

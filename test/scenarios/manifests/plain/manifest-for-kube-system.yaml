@@ -33,6 +33,7 @@ files:
     metadata: { name: headlamp-admin, namespace: kube-system, annotations: { kubernetes.io/service-account.name: headlamp-admin } }
     type: kubernetes.io/service-account-token
 ends: promoted completed
+rules: [manifest-uncompared-objects]
 ---
 apiVersion: v1
 kind: Namespace

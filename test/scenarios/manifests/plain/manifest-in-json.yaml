@@ -29,3 +29,4 @@ files:
     }
 users: httproute/web
 ends: promoted completed
+rules: [manifest-unreleased-fields]

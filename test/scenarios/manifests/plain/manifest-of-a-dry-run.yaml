@@ -35,3 +35,4 @@ files:
     status: {}
 users: httproute/web
 ends: promoted completed
+rules: [manifest-unreleased-fields]

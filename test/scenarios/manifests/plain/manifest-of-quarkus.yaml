@@ -34,6 +34,7 @@ files:
                 - { name: KUBERNETES_NAMESPACE, valueFrom: { fieldRef: { fieldPath: metadata.namespace } } }
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -61,6 +61,7 @@ files:
             averageUtilization: 90
 users: httproute/web
 ends: promoted completed
+rules: [manifest-uncompared-objects, preset-auto-selected]
 shows: [HorizontalPodAutoscaler]
 ---
 kind: Deployment

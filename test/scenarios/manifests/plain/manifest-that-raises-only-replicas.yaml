@@ -6,6 +6,7 @@ with:
   manifest: web.yaml
 users: httproute/web
 ends: unchanged already-running
+rules: [manifest-unreleased-fields]
 files:
   web.yaml: |
     apiVersion: apps/v1

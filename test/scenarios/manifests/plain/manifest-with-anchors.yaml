@@ -32,3 +32,4 @@ files:
                 periodSeconds: 30
 users: httproute/web
 ends: promoted completed
+rules: [manifest-unreleased-fields, preset-auto-selected]

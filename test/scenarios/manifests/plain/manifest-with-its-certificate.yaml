@@ -49,6 +49,7 @@ files:
     ---
 users: ingress/web
 ends: promoted completed
+rules: [manifest-uncompared-objects, preset-auto-selected, router-end-of-life]
 shows: [Certificate]
 ---
 kind: Ingress

@@ -26,3 +26,4 @@ files:
             ports: [{ name: http, containerPort: 8080 }]
 users: httproute/web
 ends: promoted completed
+rules: [manifest-unreleased-fields]

@@ -9,6 +9,7 @@ with:
   manifest: k8s/app.yaml
 users: service/web
 ends: promoted completed
+rules: [preset-auto-selected]
 files:
   k8s/app.yaml: |
     apiVersion: apps/v1

@@ -33,5 +33,6 @@ files:
                   cpu: 500m
                   memory: 512m
 ends: planned planned
+rules: [container-memory-unit, preset-auto-selected]
 shows: [would be rolled back, 512Mi]
 hides: [can be released]

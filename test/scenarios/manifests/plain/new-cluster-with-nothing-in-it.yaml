@@ -29,4 +29,5 @@ files:
       ports: [{ name: http, port: 80, targetPort: 8080 }]
       type: LoadBalancer
 ends: promoted completed
+rules: [manifest-unreleased-objects]
 shows: [Service]

@@ -36,6 +36,7 @@ files:
     metadata: { name: web-settings }
     data: { THEME: dark }
 ends: unchanged already-running
+rules: [manifest-stale-config]
 shows: [web-settings]
 ---
 kind: Deployment

@@ -26,6 +26,7 @@ files:
               envFrom: [{ configMapRef: { name: settings } }]
 users: httproute/web
 ends: unchanged already-running
+rules: [manifest-stale-config]
 shows: [ConfigMap, settings]
 ---
 apiVersion: v1

@@ -50,6 +50,7 @@ files:
             runAsUser: 1001
 users: httproute/shop-web
 ends: promoted completed
+rules: [helm-managed, preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

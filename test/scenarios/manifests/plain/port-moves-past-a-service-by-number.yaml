@@ -26,6 +26,7 @@ files:
     spec: { selector: { app: web }, ports: [{ name: http, port: 80, targetPort: 8080 }] }
 users: httproute/web
 ends: promoted completed
+rules: [manifest-unreleased-objects, preset-auto-selected, service-port-lost]
 shows: [Service, port 80]
 ---
 kind: Deployment

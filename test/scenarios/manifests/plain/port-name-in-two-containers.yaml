@@ -24,3 +24,4 @@ files:
               ports: [{ name: http, containerPort: 9113 }]
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]

@@ -32,6 +32,7 @@ files:
                   path: /
                   port: http
 ends: planned planned
+rules: [preset-auto-selected, probe-port-undeclared]
 shows: [would be rolled back, "port `http`"]
 hides: [can be released]
 ---

@@ -28,6 +28,7 @@ files:
                       name: common
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 apiVersion: v1
 kind: ConfigMap

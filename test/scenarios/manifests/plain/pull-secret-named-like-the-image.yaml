@@ -35,6 +35,7 @@ files:
             paths: [{ path: /, pathType: Prefix, backend: { service: { name: web, port: { number: 80 } } } }]
 users: ingress/web
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 kind: Deployment
 spec:

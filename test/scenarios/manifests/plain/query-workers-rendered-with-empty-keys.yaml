@@ -74,6 +74,7 @@ files:
           - name: config
             configMap: {name: trino-worker}
 ends: promoted completed
+rules: [helm-managed, manifest-unreleased-objects]
 shows: [trino-coordinator]
 ---
 apiVersion: v1

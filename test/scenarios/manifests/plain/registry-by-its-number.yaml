@@ -16,6 +16,7 @@ files:
         spec: { containers: [{ name: api, image: api:latest, ports: [{ name: http, containerPort: 8080 }] }] }
 users: ingress/api
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

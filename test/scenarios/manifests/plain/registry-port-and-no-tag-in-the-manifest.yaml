@@ -31,6 +31,7 @@ files:
             image: registry.example:5443/agent:3
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 kind: Deployment
 spec:

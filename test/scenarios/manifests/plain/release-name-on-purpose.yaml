@@ -48,6 +48,7 @@ files:
               containerPort: 8080
 users: httproute/shop-web
 ends: promoted completed
+rules: [helm-release-name, manifest-unreleased-objects]
 shows: [release-name-web]
 ---
 apiVersion: apps/v1

@@ -30,6 +30,7 @@ files:
                 - name: http
                   containerPort: 8080
 ends: promoted completed
+rules: [preset-auto-selected]
 shows: ["acme.azurecr.io/shop/web/api:121"]
 hides: ["api:latest"]
 ---

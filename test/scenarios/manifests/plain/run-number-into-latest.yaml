@@ -18,4 +18,5 @@ files:
         spec:
           containers: [{ name: web, image: "registry.example/web:latest", ports: [{ name: http, containerPort: 8080 }] }]
 ends: promoted completed
+rules: [preset-auto-selected]
 shows: ["web:4961516330"]

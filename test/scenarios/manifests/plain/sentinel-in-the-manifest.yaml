@@ -26,6 +26,7 @@ files:
     metadata: { name: web }
     spec: { maxUnavailable: 1, selector: { matchLabels: { app: web } } }
 ends: promoted completed
+rules: [manifest-uncompared-objects]
 ---
 kind: Deployment
 spec:

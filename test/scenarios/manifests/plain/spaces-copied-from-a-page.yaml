@@ -21,3 +21,4 @@ files:
               ports: [{ name: http, containerPort: 8080 }]
 users: httproute/web
 ends: promoted completed
+rules: [manifest-non-breaking-spaces, preset-auto-selected]

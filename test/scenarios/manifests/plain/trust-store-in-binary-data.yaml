@@ -29,7 +29,6 @@ files:
               volumeMounts: [{ name: trust, mountPath: /trust }]
 users: httproute/web
 ends: promoted completed
-only-rules: [interval-short, metrics-not-configured, readiness-probe-missing]
 ---
 apiVersion: v1
 kind: ConfigMap

@@ -31,4 +31,5 @@ files:
                 - name: APP_ID
                   value: "<<your-app-id>>"
 ends: promoted completed
+rules: [manifest-env-placeholder, preset-auto-selected]
 shows: [APP_ID]

@@ -39,6 +39,7 @@ files:
     spec: { selector: { app.kubernetes.io/component: query-layer, app.kubernetes.io/instance: thanos-query, app.kubernetes.io/name: thanos-query }, ports: [{ name: grpc, port: 10901 }, { name: http, port: 9090 }] }
 users: httproute/thanos-query
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -39,7 +39,7 @@ files:
         - http: { paths: [{ path: /, pathType: Prefix, backend: { service: { name: service-2048, port: { number: 80 } } } }] }
 users: service/service-2048
 ends: promoted completed
-only-rules: [interval-short, manifest-uncompared-objects, preset-auto-selected, readiness-probe-missing]
+rules: [manifest-uncompared-objects, preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

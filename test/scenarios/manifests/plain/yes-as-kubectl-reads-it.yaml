@@ -34,3 +34,4 @@ files:
                 runAsNonRoot: yes
                 allowPrivilegeEscalation: no
 ends: promoted completed
+rules: [preset-auto-selected]

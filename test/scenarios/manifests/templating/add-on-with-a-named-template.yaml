@@ -44,6 +44,7 @@ files:
       service: { name: metrics-server, namespace: shop }
 users: service/metrics-server
 ends: promoted completed
+rules: [manifest-uncompared-objects]
 ---
 apiVersion: v1
 kind: ServiceAccount

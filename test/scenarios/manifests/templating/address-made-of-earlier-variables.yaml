@@ -25,7 +25,7 @@ files:
                 - { name: QUEUE_URL, value: "amqp://$(QUEUE_USER)@queue:5672/" }
 users: httproute/web
 ends: promoted completed
-only-rules: [interval-short, preset-auto-selected, readiness-probe-missing]
+rules: [preset-auto-selected]
 ---
 apiVersion: v1
 kind: Secret

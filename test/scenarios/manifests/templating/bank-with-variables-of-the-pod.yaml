@@ -49,7 +49,7 @@ files:
     data: { key.pub: cHVibGlj }
 users: service/frontend
 ends: promoted completed
-only-rules: [interval-short, manifest-uncompared-objects, preset-auto-selected]
+rules: [manifest-uncompared-objects, preset-auto-selected]
 ---
 apiVersion: v1
 kind: Service

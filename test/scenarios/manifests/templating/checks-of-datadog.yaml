@@ -25,4 +25,3 @@ files:
               ports: [{ name: http, containerPort: 8080 }]
 users: httproute/web
 ends: promoted completed
-only-rules: [interval-short, metrics-not-configured, readiness-probe-missing]

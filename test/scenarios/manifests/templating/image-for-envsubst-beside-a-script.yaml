@@ -25,7 +25,7 @@ files:
                   exec serve --workers "${WORKERS:-2}" --host "${HOSTNAME}"
 users: httproute/web
 ends: promoted completed
-only-rules: [interval-short, preset-auto-selected, readiness-probe-missing]
+rules: [preset-auto-selected]
 hides: [WORKERS, HOSTNAME]
 ---
 kind: Deployment

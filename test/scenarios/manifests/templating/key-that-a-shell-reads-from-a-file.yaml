@@ -29,4 +29,5 @@ files:
           volumes: [{ name: keys, emptyDir: { medium: Memory } }]
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 hides: ["$(cat"]

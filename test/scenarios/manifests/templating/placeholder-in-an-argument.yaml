@@ -23,6 +23,7 @@ files:
               args: ["--database=${DB_HOST}"]
 users: httproute/web
 ends: promoted completed
+rules: [manifest-args-placeholder, preset-auto-selected]
 shows: [DB_HOST]
 ---
 kind: Deployment

@@ -44,6 +44,7 @@ files:
           - path: /
             backend: {serviceName: web, servicePort: 4300}
 ends: promoted completed
+rules: [manifest-uncompared-objects, nginx-unknown-class, router-end-of-life]
 ---
 apiVersion: v1
 kind: Secret

@@ -24,6 +24,7 @@ files:
                   value:
 users: httproute/web
 ends: promoted completed
+rules: [manifest-drops-fields, preset-auto-selected]
 shows: [PAYMENT_URL]
 ---
 kind: Deployment

@@ -34,7 +34,7 @@ files:
                       name: web-keys
                       key: api
 ends: promoted completed
-only-rules: [interval-short, preset-auto-selected, readiness-probe-missing]
+rules: [preset-auto-selected]
 hides: [plain-key-4711]
 ---
 kind: Deployment

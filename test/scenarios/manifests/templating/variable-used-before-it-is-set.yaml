@@ -24,4 +24,5 @@ files:
                 - { name: CACHE_HOST, value: cache }
 users: httproute/web
 ends: promoted completed
+rules: [manifest-env-reference, preset-auto-selected]
 shows: [CACHE_URL, CACHE_HOST]

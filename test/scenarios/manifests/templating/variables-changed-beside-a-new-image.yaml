@@ -5,6 +5,7 @@ with:
   manifest: all.yaml
 users: httproute/web
 ends: promoted completed
+rules: [manifest-stale-config]
 files:
   all.yaml: |
     apiVersion: v1

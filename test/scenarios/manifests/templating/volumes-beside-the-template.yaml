@@ -31,5 +31,5 @@ files:
         - name: uploads
           emptyDir: {}
 ends: promoted completed
-only-rules: [interval-short, manifest-misplaced-field, preset-auto-selected, readiness-probe-missing]
+rules: [manifest-misplaced-field, preset-auto-selected]
 shows: [spec.volumes]

@@ -11,5 +11,5 @@ with:
 rps: 10
 users: httproute/web
 ends: rejected metric-invalid
-rules: [histogram-max-unreachable]
+rules: [histogram-max-unreachable, threshold-unreachable]
 shows: ["max: 0.5"]

@@ -10,5 +10,5 @@ with:
       unit: ms
 users: httproute/web
 ends: rejected invalid-config
-rules: [histogram-max-unreachable, query-unusual-gate]
+rules: [histogram-max-unreachable, query-unusual-gate, threshold-unreachable]
 shows: [seconds]

@@ -9,3 +9,4 @@ with:
       min: 0.99
 users: httproute/web
 ends: promoted completed
+rules: [query-normalised]

@@ -22,3 +22,4 @@ with:
       max: 0.02
 users: httproute/web
 ends: promoted completed
+rules: [failure-limit-unreachable]

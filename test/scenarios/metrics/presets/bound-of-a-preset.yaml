@@ -9,3 +9,4 @@ with:
 rps: 10
 users: httproute/web
 ends: planned planned
+rules: [preset-auto-selected]

@@ -10,6 +10,7 @@ relabel:
   - { regex: code|status, action: labeldrop }
 users: grpcroute/web
 ends: promoted completed
+rules: [preset-auto-selected, preset-no-latency]
 ---
 kind: Service
 spec:

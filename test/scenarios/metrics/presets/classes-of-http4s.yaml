@@ -10,4 +10,5 @@ relabel:
   - { regex: "code", action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected, preset-no-latency]
 shows: [org_http4s_server_request_count_total]

@@ -10,4 +10,5 @@ relabel:
   - { regex: "status", action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected, preset-no-latency]
 shows: [server_requests_code_total]

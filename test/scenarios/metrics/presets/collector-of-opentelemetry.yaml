@@ -12,3 +12,4 @@ relabel:
   - { regex: code|status|pod|namespace, action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]

@@ -50,6 +50,7 @@ relabel:
     action: labeldrop
 users: virtualservice/web
 ends: rolled-back metric-failed
+rules: [preset-no-latency]
 ---
 kind: Deployment
 spec:

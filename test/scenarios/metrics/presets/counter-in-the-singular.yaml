@@ -9,4 +9,5 @@ relabel:
   - { regex: 'status', action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected, preset-no-latency]
 shows: [http_request_total]

@@ -9,4 +9,5 @@ relabel:
   - { regex: code|status, action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]
 shows: [web_http_requests_total]

@@ -19,3 +19,4 @@ relabel:
   - regex: status
     action: labeldrop
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]

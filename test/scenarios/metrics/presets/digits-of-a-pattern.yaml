@@ -9,3 +9,4 @@ with:
       failures: http_requests_total{pod=~"{{pods}}", code=~"5\d\d"}
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [query-normalised]

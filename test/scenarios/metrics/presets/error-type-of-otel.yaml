@@ -13,3 +13,4 @@ relabel:
   - { regex: code|status, action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [selector-unknown-label]

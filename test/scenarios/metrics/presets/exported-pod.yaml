@@ -14,3 +14,4 @@ relabel:
   - { regex: status, action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]

@@ -27,3 +27,4 @@ relabel:
   - regex: code
     action: labeldrop
 ends: rolled-back metric-failed
+rules: [selector-unknown-value]

@@ -10,3 +10,4 @@ relabel:
   - { regex: code, action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]

@@ -11,4 +11,5 @@ relabel:
   - { regex: 'code', action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected, preset-no-latency]
 shows: [http_request_status]

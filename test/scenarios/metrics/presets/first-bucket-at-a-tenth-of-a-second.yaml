@@ -19,4 +19,5 @@ relabel:
   - { source_labels: [le], regex: '5|10|25|50', action: drop }
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]
 shows: [http_requests_duration_ms]

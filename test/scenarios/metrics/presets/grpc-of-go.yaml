@@ -13,6 +13,7 @@ relabel:
   - { regex: code|status, action: labeldrop }
 users: grpcroute/users
 ends: rolled-back metric-failed
+rules: [preset-auto-selected, preset-no-latency]
 ---
 apiVersion: apps/v1
 kind: Deployment

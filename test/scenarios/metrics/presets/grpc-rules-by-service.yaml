@@ -12,6 +12,7 @@ relabel:
   - { regex: code|status, action: labeldrop }
 users: grpcroute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected, preset-no-latency]
 ---
 kind: Service
 spec:

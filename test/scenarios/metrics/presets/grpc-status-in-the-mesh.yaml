@@ -9,6 +9,7 @@ with:
     - preset: istio
 users: virtualservice/web
 ends: rolled-back metric-failed
+rules: [preset-no-latency]
 relabel:
 - source_labels:
   - __name__

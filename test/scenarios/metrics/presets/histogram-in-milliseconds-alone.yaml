@@ -20,4 +20,5 @@ relabel:
   - { regex: 'status', action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]
 shows: [http_request_duration_milliseconds]

@@ -11,4 +11,5 @@ relabel:
   - { regex: 'status', action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]
 shows: [http_server_requests_total]

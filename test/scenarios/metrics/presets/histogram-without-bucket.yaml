@@ -8,5 +8,5 @@ with:
       bound: 0.5
 users: httproute/web
 ends: rejected metric-not-found
-rules: [query-no-data]
+rules: [query-no-data, histogram-not-buckets]
 shows: [http_request_duration_seconds_bucket]

@@ -18,6 +18,7 @@ relabel:
   - { regex: code|status, action: labeldrop }
 users: virtualservice/web
 ends: rolled-back metric-failed
+rules: [query-normalised]
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

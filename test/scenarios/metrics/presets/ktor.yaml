@@ -9,3 +9,4 @@ relabel:
   - { regex: code, action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]

@@ -8,3 +8,4 @@ relabel:
   - { regex: code|status, action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]

@@ -5,3 +5,4 @@ with:
   metrics: 'preset: auto'
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]

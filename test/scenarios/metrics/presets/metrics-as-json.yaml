@@ -12,3 +12,4 @@ with:
   weights: "[20, 50]"
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]

@@ -17,3 +17,4 @@ relabel:
   - { regex: "pod|namespace|kubernetes_.*|pod_template_hash|app|version|code|status", action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [selector-unknown-value]

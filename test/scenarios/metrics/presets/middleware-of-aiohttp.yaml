@@ -11,4 +11,5 @@ relabel:
   - { regex: "code|status", action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]
 shows: [requests_total]

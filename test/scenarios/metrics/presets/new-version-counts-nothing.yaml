@@ -10,3 +10,4 @@ relabel:
   - { source_labels: [version], regex: "2", action: drop }
 users: httproute/web
 ends: rolled-back metric-no-data
+rules: [preset-auto-selected]

@@ -48,7 +48,7 @@ relabel:
   replacement: k8s.io/ingress-nginx
 - regex: code|app|version|pod_template_hash|kubernetes_.*
   action: labeldrop
-rules: [preset-cannot-separate]
+rules: [preset-cannot-separate, router-end-of-life]
 shows: ["`method`"]
 ---
 kind: Deployment

@@ -22,6 +22,7 @@ relabel:
   - { target_label: service, replacement: ingress-nginx-controller-metrics }
 users: ingress/web
 ends: rolled-back metric-failed
+rules: [router-end-of-life]
 ---
 kind: Ingress
 spec:

@@ -21,6 +21,7 @@ relabel:
   - regex: code|status
     action: labeldrop
 ends: rolled-back metric-failed
+rules: [preset-auto-selected, preset-no-latency]
 shows: [cart_svc_http_request_count_total]
 ---
 apiVersion: apps/v1

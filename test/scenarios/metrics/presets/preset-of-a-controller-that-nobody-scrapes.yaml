@@ -11,5 +11,5 @@ relabel:
   action: drop
 users: ingress/web
 ends: rejected metric-not-found
-rules: [preset-no-data]
+rules: [preset-no-data, router-end-of-life]
 shows: [nginx_ingress_controller_requests]

@@ -10,6 +10,7 @@ with:
 rps: 1
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 kind: HTTPRoute
 spec:

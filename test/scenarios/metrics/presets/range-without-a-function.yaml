@@ -9,3 +9,4 @@ with:
       failures: http_requests_total{namespace="{{namespace}}", pod=~"{{pods}}", status=~"5.."}[5m]
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [query-normalised]

@@ -8,3 +8,4 @@ with:
       failures: sum(rate(http_requests_total{pod=~"{{pods}}", code=~"5.."}[1m]))
 users: httproute/web
 ends: promoted completed
+rules: [query-normalised]

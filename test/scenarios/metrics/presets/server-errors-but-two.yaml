@@ -26,4 +26,3 @@ relabel:
   - regex: code|status
     action: labeldrop
 ends: rolled-back metric-failed
-only-rules: [interval-short, readiness-probe-missing]

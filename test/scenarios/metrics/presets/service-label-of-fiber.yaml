@@ -16,4 +16,3 @@ relabel:
   - regex: code|status
     action: labeldrop
 ends: promoted completed
-only-rules: [interval-short, readiness-probe-missing]

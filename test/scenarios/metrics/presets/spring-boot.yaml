@@ -11,3 +11,4 @@ relabel:
   - { regex: code, action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]

@@ -12,4 +12,5 @@ relabel:
   - { regex: "code|status", action: labeldrop }
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected, preset-no-latency]
 shows: [http_server_request_count_total]

@@ -10,7 +10,7 @@ with:
       failures: http_requests_total{app="{{service}}", code=~"5.."}
 users: virtualservice/reviews
 ends: planned planned
-rules: [service-split-by-subset]
+rules: [service-split-by-subset, selector-unknown-value]
 ---
 apiVersion: apps/v1
 kind: Deployment

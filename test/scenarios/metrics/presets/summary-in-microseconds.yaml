@@ -6,4 +6,5 @@ relabel:
   - { source_labels: [__name__], regex: 'http_request_duration_seconds(.*)', target_label: __name__, replacement: 'http_request_duration_microseconds$1' }
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected, preset-no-latency]
 shows: [histogram]

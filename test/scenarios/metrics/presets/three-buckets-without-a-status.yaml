@@ -28,3 +28,4 @@ relabel:
   - regex: code
     action: labeldrop
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]

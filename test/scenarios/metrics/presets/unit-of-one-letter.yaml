@@ -20,4 +20,4 @@ relabel:
   - regex: code|status
     action: labeldrop
 ends: rolled-back metric-failed
-only-rules: [interval-short, preset-auto-selected, readiness-probe-missing]
+rules: [preset-auto-selected]

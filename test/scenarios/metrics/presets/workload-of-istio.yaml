@@ -14,6 +14,7 @@ relabel:
   - { regex: code|status, action: labeldrop }
 users: virtualservice/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected, preset-no-latency]
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

@@ -5,3 +5,4 @@ with:
   prometheus: "monitoring/prometheus:9090/"
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]

@@ -10,4 +10,5 @@ with:
 users: httproute/web
 login: Basic bWltaXI6dHIwdWI0ZG9yLWFuZC0z
 ends: promoted completed
+rules: [headers-suspect, preset-auto-selected]
 hides: [tr0ub4dor-and-3]

@@ -5,3 +5,4 @@ with:
   prometheus: "{{store}}/graph/#/cardinality?date=2024-03-05"
 users: httproute/web
 ends: promoted completed
+rules: [address-normalised, preset-auto-selected]

@@ -5,3 +5,4 @@ with:
   prometheus: "{{store}}/vmui/?#/?g0.expr=up"
 users: httproute/web
 ends: promoted completed
+rules: [address-normalised, preset-auto-selected]

@@ -5,3 +5,4 @@ with:
   prometheus: "{{store}}/api/v1"
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]

@@ -6,3 +6,4 @@ with:
   prometheus: "{{store}}/api/v1/query?dedup=true&partial_response=false&query=up&time=2024-03-05T09%3A12%3A00Z"
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]

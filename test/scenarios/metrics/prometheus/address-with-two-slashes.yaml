@@ -5,3 +5,4 @@ with:
   prometheus: "{{store}}//api/v1/label/__name__/values"
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]

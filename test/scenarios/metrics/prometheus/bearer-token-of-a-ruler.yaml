@@ -7,5 +7,6 @@ with:
     bearer_token: "sandbox-reader-7c41d9e2"
 users: httproute/web
 ends: promoted completed
+rules: [headers-suspect, preset-auto-selected]
 login: "Bearer sandbox-reader-7c41d9e2"
 hides: [sandbox-reader-7c41d9e2]

@@ -7,4 +7,5 @@ with:
 login: Bearer glsa_0123456789abcdef
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 hides: [glsa_0123456789abcdef]

@@ -6,3 +6,4 @@ with:
   prometheus: "{{store}}?extra_label=job=pods"
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]

@@ -7,3 +7,4 @@ with:
       value: tenant_a
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]

@@ -6,4 +6,5 @@ with:
 login: Bearer made-up-reader-key
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 hides: [made-up-reader-key]

@@ -11,4 +11,5 @@ with:
 users: httproute/web
 login: "Bearer sandbox-reader-52be07a1"
 ends: promoted completed
+rules: [preset-auto-selected]
 hides: [sandbox-reader-52be07a1]

@@ -10,4 +10,5 @@ with:
 login: Bearer made-up-reader-5521
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 hides: [made-up-reader-5521]

@@ -7,5 +7,6 @@ with:
     481516:glc_bWFkZSB1cCBmb3IgdGhlIHNhbmRib3gsIHJlYWRzIG9ubHk=
 users: httproute/web
 ends: promoted completed
+rules: [headers-suspect, preset-auto-selected]
 login: "Basic NDgxNTE2OmdsY19iV0ZrWlNCMWNDQm1iM0lnZEdobElITmhibVJpYjNnc0lISmxZV1J6SUc5dWJIaz0="
 hides: ["glc_bWFkZSB1cCBmb3IgdGhlIHNhbmRib3gsIHJlYWRzIG9ubHk=", "NDgxNTE2OmdsY19iV0ZrWlNCMWNDQm1iM0lnZEdobElITmhibVJpYjNnc0lISmxZV1J6SUc5dWJIaz0="]

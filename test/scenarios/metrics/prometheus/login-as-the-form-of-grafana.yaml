@@ -10,4 +10,5 @@ with:
 users: httproute/web
 login: "Basic cmVhZGVyOnNhbmRib3gtcmVhZGVyLTUyYmUwN2Ex"
 ends: promoted completed
+rules: [headers-suspect, preset-auto-selected]
 hides: [sandbox-reader-52be07a1]

@@ -5,3 +5,4 @@ with:
   prometheus: prometheus.monitoring.svc.cluster.local:9090
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]

@@ -8,5 +8,6 @@ with:
     Authorization: Bearer sha256~sandbox-reader-7c41d9e2
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]
 login: "Bearer sha256~sandbox-reader-7c41d9e2"
 hides: [sandbox-reader-7c41d9e2]

@@ -6,6 +6,7 @@ with:
   prometheus: "{{store}}/?extra_label=team=shop"
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]
 relabel:
   - target_label: team
     replacement: shop

@@ -6,3 +6,4 @@ with:
   prometheus-headers: "-H \"X-Scope-OrgID: shop\""
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]

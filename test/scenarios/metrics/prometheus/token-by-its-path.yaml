@@ -8,6 +8,6 @@ with:
 users: httproute/web
 login: "Bearer sandbox-reader-52be07a1"
 ends: rejected metrics-unreachable
-rules: [metrics-provider-unreachable]
+rules: [metrics-provider-unreachable, headers-suspect]
 shows: ["Authorization: Bearer"]
 hides: [sandbox-reader-52be07a1]

@@ -9,6 +9,7 @@ with:
       replica-labels: [site, prometheus_replica]
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]
 relabel:
   - target_label: site
     replacement: x

@@ -7,5 +7,5 @@ with:
 users: httproute/web
 login: "Bearer sandbox-reader-52be07a1"
 ends: rejected metrics-unreachable
-rules: [metrics-provider-unreachable]
+rules: [metrics-provider-unreachable, headers-suspect]
 shows: ["${{"]

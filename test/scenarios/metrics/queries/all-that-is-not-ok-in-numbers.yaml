@@ -9,5 +9,5 @@ with:
       max: 0.05
 users: httproute/web
 ends: rejected metric-not-found
-rules: [selector-keeps-successes]
+rules: [selector-keeps-successes, query-stable-beyond-threshold]
 shows: [OK, "200"]

@@ -10,5 +10,5 @@ with:
       max: 1.2
 users: httproute/web
 ends: rejected metric-not-found
-rules: [query-no-data]
+rules: [query-no-data, query-offset-before-pods]
 shows: [offset, max-increase]

@@ -10,5 +10,5 @@ with:
       max: 0.05
 users: httproute/web
 ends: rejected metric-not-found
-rules: [query-no-data]
+rules: [query-no-data, query-same-for-both-versions]
 shows: ["{{pods}}"]

@@ -9,5 +9,5 @@ with:
       max: 2
 users: httproute/web
 ends: rejected invalid-config
-rules: [query-no-data, selector-unknown-value]
+rules: [query-no-data, selector-unknown-value, query-version-suffix]
 shows: [max-increase]

@@ -11,5 +11,6 @@ with:
   no-data-timeout: "30s"
 users: httproute/web
 ends: rolled-back metric-no-data
+rules: [query-stable-zero]
 shows: ["for stable; add `max`", promotes a version that the metric could not analyse]
 hides: ["or set `on-no-data: ignore`"]

@@ -13,6 +13,7 @@ users: httproute/web
 relabel:
   - { source_labels: [pod], regex: "(.+)-[^-]+-[^-]+", target_label: workload }
 ends: promoted completed
+rules: [query-stable-beyond-threshold]
 hides: [was not analysed]
 ---
 kind: Deployment

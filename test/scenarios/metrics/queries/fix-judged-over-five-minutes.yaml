@@ -11,6 +11,7 @@ with:
       max: 0.05
 users: httproute/web
 ends: promoted completed
+rules: [query-stable-beyond-threshold]
 hides: [was not analysed]
 ---
 kind: Deployment

@@ -12,5 +12,5 @@ with:
       every: 1s
 users: httproute/web
 ends: rejected invalid-config
-rules: [query-selects-by-app-name, query-unusual-gate]
+rules: [query-selects-by-app-name, query-unusual-gate, query-same-for-both-versions]
 shows: ["{{pods}}"]

@@ -9,3 +9,4 @@ with:
       min: 10
 users: httproute/web
 ends: promoted completed
+rules: [query-stable-beyond-threshold]

@@ -13,4 +13,5 @@ with:
       failure-limit: 3
 users: httproute/web
 ends: planned planned
+rules: [failure-limit-unreachable]
 shows: ["`failure-limit: 3`", "`failed-checks: 4`"]

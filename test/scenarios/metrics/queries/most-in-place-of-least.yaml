@@ -8,5 +8,5 @@ with:
       max: 0.99
 users: httproute/web
 ends: rejected invalid-config
-rules: [query-unusual-gate]
+rules: [query-unusual-gate, query-stable-beyond-threshold, threshold-unreachable]
 shows: ["min: 0.99"]

@@ -9,3 +9,4 @@ with:
       every: 1s
 users: httproute/web
 ends: promoted completed
+rules: [query-stable-zero]

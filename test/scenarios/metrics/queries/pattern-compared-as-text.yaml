@@ -11,5 +11,5 @@ with:
       min: 0.95
 users: httproute/web
 ends: rejected metric-not-found
-rules: [selector-keeps-failures]
+rules: [selector-keeps-failures, query-regex-as-literal]
 shows: ["!~"]

@@ -10,3 +10,4 @@ with:
       max: 0.01
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [query-normalised]

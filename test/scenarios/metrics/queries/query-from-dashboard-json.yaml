@@ -10,3 +10,4 @@ with:
       max: 5
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [query-normalised]

@@ -15,7 +15,7 @@ relabel:
   - { source_labels: [__name__], regex: http_requests_total, target_label: __name__, replacement: rejected_requests }
 users: virtualservice/web
 ends: rejected invalid-config
-rules: [query-unusual-gate]
+rules: [query-unusual-gate, query-same-for-both-versions, query-selects-by-app-name]
 shows: ["{{pods}}"]
 ---
 apiVersion: networking.istio.io/v1

@@ -15,4 +15,4 @@ relabel:
   - { target_label: ingress, replacement: web }
 users: ingress/web
 ends: promoted completed
-rules: [query-same-for-both-versions]
+rules: [query-same-for-both-versions, router-end-of-life]

@@ -10,3 +10,4 @@ with:
       min: 0.95
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [query-normalised]

@@ -13,5 +13,5 @@ relabel:
   - { source_labels: [code], regex: ".+", target_label: service, replacement: web }
 users: httproute/web
 ends: rejected invalid-config
-rules: [query-unusual-gate]
+rules: [query-unusual-gate, query-same-for-both-versions, query-selects-by-app-name]
 shows: ["{{pods}}"]

@@ -13,5 +13,5 @@ relabel:
   - { target_label: service_name, replacement: web }
 users: httproute/web
 ends: rejected invalid-config
-rules: [query-unusual-gate]
+rules: [query-unusual-gate, query-same-for-both-versions, query-selects-by-app-name]
 shows: ["{{pods}}"]

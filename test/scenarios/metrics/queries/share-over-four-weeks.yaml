@@ -29,3 +29,4 @@ relabel:
   action: labeldrop
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [selector-unknown-value]

@@ -22,7 +22,7 @@ relabel:
   - { target_label: service, replacement: web }
 users: ingress/web
 ends: rolled-back metric-failed
-rules: [query-same-for-both-versions]
+rules: [query-same-for-both-versions, router-end-of-life]
 shows: ["`success-rate`"]
 ---
 kind: Ingress

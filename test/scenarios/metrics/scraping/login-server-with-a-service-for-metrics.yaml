@@ -7,6 +7,7 @@ with:
   route: nginx/web-server
 users: ingress/web-server
 ends: promoted completed
+rules: [helm-managed, image-worker-left-behind, preset-auto-selected, router-end-of-life]
 shows: [Service shop/web-server-metrics-canary, web-worker]
 hides: [PodMonitor]
 ---

@@ -7,7 +7,7 @@ with:
   route: nginx/web-public
 users: ingress/web-public
 ends: promoted completed
-only-rules: [bypass-ingress, bypass-service, helm-managed, interval-short, pdb-blocks-eviction, preset-auto-selected, readiness-probe-missing, router-end-of-life]
+rules: [bypass-ingress, bypass-service, helm-managed, pdb-blocks-eviction, preset-auto-selected, router-end-of-life]
 shows: [Service shop/web-admin-canary, ServiceMonitor shop/web-web-admin-canary, Ingress web-admin]
 hides: [through Service web-admin]
 ---

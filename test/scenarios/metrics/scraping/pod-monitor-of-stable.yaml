@@ -3,6 +3,7 @@ source: https://github.com/fluxcd/flagger/issues/1473
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor

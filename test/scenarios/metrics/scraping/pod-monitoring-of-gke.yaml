@@ -3,6 +3,7 @@ source: https://github.com/prometheus-community/helm-charts/issues/1540
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 shows: [PodMonitoring]
 ---
 apiVersion: monitoring.googleapis.com/v1

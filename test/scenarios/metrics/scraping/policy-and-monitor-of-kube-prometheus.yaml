@@ -6,6 +6,7 @@ with:
   deployment: grafana
 users: ingress/grafana
 ends: promoted completed
+rules: [preset-auto-selected, router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

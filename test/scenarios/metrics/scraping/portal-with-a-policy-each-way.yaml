@@ -5,6 +5,7 @@ with:
   deployment: web
   route: nginx/web
 ends: promoted completed
+rules: [helm-managed, router-end-of-life]
 shows: [NetworkPolicy]
 ---
 apiVersion: v1

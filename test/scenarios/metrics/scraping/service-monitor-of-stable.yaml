@@ -3,6 +3,7 @@ source: https://github.com/MicrosoftDocs/azure-devops-docs/issues/12867
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 kind: Service
 metadata: { labels: { app: web } }

@@ -4,6 +4,7 @@ base: [deployment-own-registry, service]
 with:
   route: alb/web, alb/web-partner
 ends: promoted completed
+rules: [alb-ingress-group]
 ---
 kind: Deployment
 spec:

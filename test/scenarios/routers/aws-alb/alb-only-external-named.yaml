@@ -5,6 +5,7 @@ with:
   route: alb/web-outer
   weights: 5
 ends: promoted completed
+rules: [bypass-ingress]
 shows: ["web-inner"]
 ---
 apiVersion: networking.k8s.io/v1

@@ -4,7 +4,7 @@ base: [deployment, service]
 with:
   route: alb/web
 ends: rejected route-not-found
-only-rules: [alb-annotation-prefix, interval-short, metrics-not-configured, readiness-probe-missing]
+rules: [alb-annotation-prefix]
 shows: [custom.alb.ingress.kubernetes.io/actions.web]
 ---
 kind: Deployment

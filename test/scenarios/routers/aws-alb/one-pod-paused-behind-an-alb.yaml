@@ -8,6 +8,7 @@ with:
   interval: 2m
   until: 10
 ends: paused paused
+rules: [bypass-service]
 ---
 apiVersion: apps/v1
 kind: Deployment

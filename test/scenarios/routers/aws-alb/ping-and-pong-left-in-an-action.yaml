@@ -5,6 +5,7 @@ with:
   route: alb/web
   service: web-ping
 ends: promoted completed
+rules: [bypass-service]
 ---
 apiVersion: v1
 kind: Service

@@ -2,6 +2,7 @@ scenario: an action of AWS that is named after a root Service, and leads to the 
 source: https://github.com/argoproj/argo-rollouts/pull/634
 base: [deployment]
 ends: promoted completed
+rules: [bypass-service]
 shows: ['web-stable']
 ---
 kind: Deployment

@@ -4,7 +4,7 @@ with:
   image: 123456789012.dkr.ecr.us-east-1.amazonaws.com/school:4f2a9c1
   deployment: web
 ends: rejected route-unsupported
-rules: [alb-app-cookie, alb-no-action]
+rules: [alb-app-cookie, alb-no-action, bypass-service, image-stable-mutable-tag]
 shows: [alb.ingress.kubernetes.io/actions.web-internal, app_cookie]
 ---
 apiVersion: v1

@@ -5,7 +5,7 @@ with:
   deployment: frontend
   route: alb/front
 ends: rejected route-unsupported
-rules: [alb-no-action]
+rules: [alb-no-action, alb-ingress-group]
 shows: [alb.ingress.kubernetes.io/actions.frontend, use-annotation]
 ---
 apiVersion: apps/v1

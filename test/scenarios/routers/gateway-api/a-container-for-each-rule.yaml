@@ -7,6 +7,7 @@ with:
     back=ghcr.io/acme/web:2-bad50
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]
 ---
 kind: Deployment
 spec:

@@ -7,6 +7,7 @@ with:
   route: httproute/web
 users: httproute/web
 ends: promoted completed
+rules: [bypass-service, preset-auto-selected, route-partial-split]
 ---
 apiVersion: apps/v1
 kind: Deployment

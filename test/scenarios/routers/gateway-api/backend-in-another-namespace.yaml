@@ -3,6 +3,7 @@ source: https://github.com/kubernetes-sigs/gateway-api/issues/695
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 kind: HTTPRoute
 spec:

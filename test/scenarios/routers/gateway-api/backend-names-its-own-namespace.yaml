@@ -6,6 +6,7 @@ with:
   deployment: echoserver
 users: httproute/echoserver
 ends: promoted completed
+rules: [preset-auto-selected]
 hides: ["ReferenceGrant"]
 ---
 apiVersion: apps/v1

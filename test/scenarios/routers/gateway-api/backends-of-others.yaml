@@ -3,6 +3,7 @@ source: https://github.com/argoproj-labs/rollouts-plugin-trafficrouter-gatewayap
 base: [deployment, service, auto-metrics]
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected, route-weights-scaled]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -6,6 +6,7 @@ with:
   deployment: green
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected, route-weights-scaled]
 ---
 apiVersion: apps/v1
 kind: Deployment

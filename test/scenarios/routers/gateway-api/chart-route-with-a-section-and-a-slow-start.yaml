@@ -6,6 +6,7 @@ with:
   deployment: questions
 users: httproute/web
 ends: promoted completed
+rules: [helm-managed, preset-auto-selected]
 shows:
 - helm upgrade
 ---

@@ -7,6 +7,7 @@ with:
   route: httproute/coffee
 users: httproute/coffee
 ends: promoted completed
+rules: [preset-auto-selected, route-weights-scaled]
 ---
 apiVersion: apps/v1
 kind: Deployment

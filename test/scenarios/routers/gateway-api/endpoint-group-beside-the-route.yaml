@@ -3,6 +3,7 @@ source: https://github.com/GoogleCloudPlatform/gke-autoneg-controller/issues/86
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web
 ends: promoted completed
+rules: [bypass-load-balancer, preset-auto-selected]
 shows:
   - autoneg
 ---

@@ -7,6 +7,7 @@ with:
   weights: 5, 10, 20, 50, 80
 users: httproute/http-headers
 ends: promoted completed
+rules: [preset-auto-selected, route-weights-scaled]
 ---
 apiVersion: apps/v1
 kind: Deployment

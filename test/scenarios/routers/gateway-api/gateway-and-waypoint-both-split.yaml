@@ -7,6 +7,7 @@ with:
   route: httproute/web, httproute/web-mesh
 users: httproute/web
 ends: promoted completed
+rules: [istio-split-twice, preset-auto-selected, route-partial-split]
 shows:
 - ingress-use-waypoint
 ---

@@ -6,6 +6,7 @@ with:
   weights: 5, 50
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected, route-weights-scaled]
 ---
 apiVersion: apps/v1
 kind: Deployment

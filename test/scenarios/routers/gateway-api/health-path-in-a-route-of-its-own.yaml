@@ -5,6 +5,7 @@ with:
   route: httproute/web
 users: httproute/web
 ends: promoted completed
+rules: [bypass-route, preset-auto-selected]
 shows:
   - httproute/web-health
 ---

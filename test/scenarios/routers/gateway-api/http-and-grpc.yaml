@@ -9,6 +9,7 @@ with:
     grpcroute/maps
 users: httproute/maps
 ends: promoted completed
+rules: [preset-auto-selected, preset-one-protocol]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -7,6 +7,7 @@ with:
   match: header x-canary=insider
 users: httproute/test-service
 ends: promoted completed
+rules: [preset-auto-selected, progress-deadline-short]
 ---
 apiVersion: apps/v1
 kind: Deployment

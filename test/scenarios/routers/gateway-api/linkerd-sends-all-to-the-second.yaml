@@ -6,6 +6,7 @@ with:
   deployment: web-v2
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected, route-partial-split]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -3,6 +3,7 @@ source: https://github.com/argoproj-labs/rollouts-plugin-trafficrouter-gatewayap
 base: [deployment, service]
 users: httproute/web
 ends: promoted completed
+rules: [route-weights-scaled]
 ---
 kind: Deployment
 spec:

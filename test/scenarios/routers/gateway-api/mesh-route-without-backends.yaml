@@ -4,7 +4,7 @@ base: [deployment-own-registry, service-numeric-target]
 with:
   route: httproute/web
 ends: rejected route-not-found
-rules: [route-no-stable-backend]
+rules: [route-no-stable-backend, route-partial-split]
 shows: [backendRefs]
 ---
 kind: Deployment

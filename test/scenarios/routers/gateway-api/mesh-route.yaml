@@ -3,6 +3,7 @@ source: https://github.com/linkerd/website/pull/1687
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected, route-partial-split]
 ---
 kind: HTTPRoute
 spec:

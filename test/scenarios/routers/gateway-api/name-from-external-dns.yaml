@@ -3,6 +3,7 @@ source: https://github.com/fluxcd/flagger/issues/201
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web
 ends: promoted completed
+rules: [bypass-load-balancer, preset-auto-selected]
 shows: ["LoadBalancer"]
 ---
 kind: Service

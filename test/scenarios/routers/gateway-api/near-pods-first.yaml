@@ -3,6 +3,7 @@ source: https://github.com/fluxcd/flagger/issues/1833
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 kind: Deployment
 spec:

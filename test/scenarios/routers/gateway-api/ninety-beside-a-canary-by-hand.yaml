@@ -7,6 +7,7 @@ with:
   route: httproute/canary-route
 users: httproute/canary-route
 ends: rolled-back metric-failed
+rules: [preset-auto-selected, route-weights-scaled]
 ---
 apiVersion: apps/v1
 kind: Deployment

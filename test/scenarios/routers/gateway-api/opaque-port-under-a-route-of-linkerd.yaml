@@ -2,7 +2,7 @@ scenario: a port that Linkerd takes as opaque is not split by an HTTPRoute, whic
 source: https://github.com/linkerd/linkerd2/issues/10853
 base: [deployment-own-registry, service, httproute]
 ends: rejected policy-mismatch
-rules: [linkerd-opaque-port]
+rules: [linkerd-opaque-port, route-partial-split]
 shows: [opaque]
 ---
 kind: Deployment

@@ -8,6 +8,7 @@ with:
     grpcroute/web
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected, preset-one-protocol]
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute

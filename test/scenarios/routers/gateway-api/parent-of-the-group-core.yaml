@@ -3,6 +3,7 @@ source: https://github.com/linkerd/linkerd2/pull/10601
 base: [deployment, service-numeric-target, auto-metrics]
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected, route-partial-split]
 ---
 kind: Deployment
 spec:

@@ -3,6 +3,7 @@ source: https://github.com/envoyproxy/gateway/issues/4478
 base: [deployment, service-numeric-target, auto-metrics]
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 hides:
   - BackendTrafficPolicy
 ---

@@ -6,6 +6,7 @@ with:
   deployment: web
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [helm-managed, preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -6,6 +6,7 @@ with:
   weights: 0, 25, 50
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 kind: HTTPRoute
 spec:

@@ -5,6 +5,7 @@ with:
   preview: header x-canary=always
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 shows: ["x-canary: always"]
 ---
 kind: HTTPRoute

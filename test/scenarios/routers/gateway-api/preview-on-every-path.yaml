@@ -5,6 +5,7 @@ with:
   preview: header x-tester=yes
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 shows: [x-tester]
 ---
 kind: HTTPRoute

@@ -5,6 +5,7 @@ with:
   image: ghcr.io/acme/web:2-bad50
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]
 ---
 kind: HTTPRoute
 spec:

@@ -6,6 +6,7 @@ with:
   preview: header x-canary=always
 users: httproute/web.shop.example
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 kind: Deployment
 spec:

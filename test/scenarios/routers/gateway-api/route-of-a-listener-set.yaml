@@ -3,6 +3,7 @@ source: https://github.com/cilium/cilium/issues/47633
 base: [deployment-own-registry, service-numeric-target, auto-metrics]
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 kind: Deployment
 spec:

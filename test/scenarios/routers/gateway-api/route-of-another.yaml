@@ -5,7 +5,7 @@ with:
   route: httproute/shop
 users: httproute/web
 ends: rejected route-not-found
-rules: [route-no-stable-backend]
+rules: [route-no-stable-backend, bypass-route, preset-auto-selected]
 shows: [HTTPRoute shop/shop, "`backendRefs`", "`route`"]
 ---
 apiVersion: v1

@@ -3,6 +3,7 @@ source: https://github.com/fluxcd/flagger/pull/1512
 base: [deployment, service, auto-metrics]
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -6,6 +6,7 @@ with:
   deployment: web
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected, route-weights-scaled]
 rps: 100
 ---
 apiVersion: v1

@@ -8,6 +8,7 @@ with:
   interval: 30s
 users: httproute/httpbin
 ends: promoted completed
+rules: [preset-auto-selected, route-weights-scaled]
 ---
 apiVersion: apps/v1
 kind: Deployment

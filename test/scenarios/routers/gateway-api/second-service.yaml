@@ -6,6 +6,7 @@ with:
   route: httproute/greeter
 users: httproute/greeter
 ends: promoted completed
+rules: [bypass-service]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -3,6 +3,7 @@ source: https://github.com/envoyproxy/gateway/issues/3315
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected, route-version-affinity]
 shows: [session]
 ---
 kind: HTTPRoute

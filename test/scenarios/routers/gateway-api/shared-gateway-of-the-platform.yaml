@@ -7,6 +7,7 @@ with:
   interval: 30s
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 kind: Deployment
 spec:

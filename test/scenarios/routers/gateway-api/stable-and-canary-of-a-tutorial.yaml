@@ -5,6 +5,7 @@ with:
   deployment: my-app-stable
 users: httproute/my-app
 ends: promoted completed
+rules: [route-weights-scaled]
 shows: ['my-app-canary']
 ---
 apiVersion: apps/v1

@@ -5,6 +5,7 @@ with:
   deployment: second
 users: httproute/web
 ends: promoted completed
+rules: [route-weights-scaled]
 ---
 apiVersion: apps/v1
 kind: Deployment

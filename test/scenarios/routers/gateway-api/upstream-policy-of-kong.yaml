@@ -3,6 +3,7 @@ source: https://github.com/Kong/kong-operator/issues/2495
 base: [deployment, service, auto-metrics]
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 kind: Service
 metadata:

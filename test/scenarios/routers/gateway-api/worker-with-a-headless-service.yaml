@@ -7,6 +7,7 @@ with:
   route: httproute/web
 users: httproute/web
 ends: promoted completed
+rules: [image-worker-left-behind, preset-auto-selected]
 shows: [web-worker]
 ---
 apiVersion: v1

@@ -3,6 +3,7 @@ source: https://github.com/kubernetes/ingress-nginx/issues/3717
 base: [deployment, service, auto-metrics]
 users: ingress/web
 ends: promoted completed
+rules: [preset-auto-selected, route-version-affinity, router-end-of-life]
 shows: ['cookie']
 ---
 apiVersion: networking.k8s.io/v1

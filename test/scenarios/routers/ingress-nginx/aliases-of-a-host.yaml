@@ -5,6 +5,7 @@ with:
   image: ghcr.io/acme/web:2-bad50
 users: ingress/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected, router-end-of-life]
 ---
 kind: Ingress
 metadata:

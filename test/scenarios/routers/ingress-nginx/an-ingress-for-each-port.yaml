@@ -7,6 +7,7 @@ with:
     nginx/api
 users: ingress/ui
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 kind: Deployment
 spec:

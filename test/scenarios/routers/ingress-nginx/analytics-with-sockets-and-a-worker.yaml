@@ -6,6 +6,7 @@ with:
   deployment: bi
 users: ingress/web
 ends: rolled-back metric-failed
+rules: [helm-managed, image-worker-left-behind, preset-auto-selected, router-end-of-life]
 hides:
 - wait-for-db=
 ---

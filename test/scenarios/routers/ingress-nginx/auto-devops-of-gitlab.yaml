@@ -5,6 +5,7 @@ with:
   deployment: production
 users: ingress/production-auto-deploy
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

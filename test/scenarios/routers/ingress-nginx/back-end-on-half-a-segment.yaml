@@ -4,6 +4,7 @@ with:
   image: ghcr.io/acme/backend:2
   deployment: backend
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

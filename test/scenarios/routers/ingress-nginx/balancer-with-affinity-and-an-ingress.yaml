@@ -7,6 +7,7 @@ with:
   route: nginx/web-ingress
 users: ingress/web-ingress
 ends: promoted completed
+rules: [bypass-load-balancer, preset-auto-selected, router-end-of-life]
 shows: [LoadBalancer]
 ---
 apiVersion: v1

@@ -9,6 +9,7 @@ with:
   match: header x-canary=insider
 users: ingress/demo-service
 ends: promoted completed
+rules: [preset-auto-selected, router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -3,6 +3,7 @@ source: https://github.com/kubernetes/ingress-nginx/issues/4986
 base: [deployment, service, ingress]
 users: ingress/web
 ends: promoted completed
+rules: [route-pod-affinity, router-end-of-life]
 shows:
   - upstream-hash-by
 ---

@@ -3,7 +3,7 @@ source: https://github.com/fluxcd/flagger/issues/1838
 base: [deployment, service]
 users: ingress/web
 ends: rejected route-unsupported
-rules: [nginx-canary-exists]
+rules: [nginx-canary-exists, router-end-of-life]
 shows: [web-testers]
 ---
 apiVersion: apps/v1

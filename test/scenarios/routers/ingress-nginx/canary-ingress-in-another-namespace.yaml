@@ -2,7 +2,7 @@ scenario: a path that has a canary Ingress in another namespace is refused with 
 source: https://github.com/kubernetes/ingress-nginx/issues/9944
 base: [deployment, service, ingress]
 ends: rejected route-unsupported
-rules: [nginx-canary-elsewhere]
+rules: [nginx-canary-elsewhere, router-end-of-life]
 shows: [next/web]
 ---
 kind: Deployment

@@ -2,7 +2,7 @@ scenario: a canary Ingress left on the same Service as the main one is refused b
 source: https://github.com/kubernetes/ingress-nginx/issues/3952
 base: [deployment, service-numeric-target, ingress]
 ends: rejected route-unsupported
-rules: [nginx-canary-exists]
+rules: [nginx-canary-exists, router-end-of-life]
 shows: [web-next]
 ---
 apiVersion: networking.k8s.io/v1

@@ -3,6 +3,7 @@ source: https://github.com/Dynatrace/ace-box/pull/750
 base: [deployment, service]
 users: ingress/web
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

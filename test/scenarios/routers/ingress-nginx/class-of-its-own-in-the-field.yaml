@@ -6,6 +6,7 @@ with:
   route: ingress/web
 users: ingress/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected, router-end-of-life]
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

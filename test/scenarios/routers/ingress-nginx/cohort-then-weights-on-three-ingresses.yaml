@@ -10,6 +10,7 @@ with:
   weights: 20, 50
 users: ingress/web
 ends: promoted completed
+rules: [preset-auto-selected, router-end-of-life]
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

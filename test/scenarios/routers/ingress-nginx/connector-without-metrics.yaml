@@ -7,6 +7,7 @@ with:
   ready-timeout: 600s
 users: ingress/acceptance-ingress-connector
 ends: promoted completed
+rules: [helm-managed, router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -5,5 +5,5 @@ with:
   match: cookie type=insider
 users: ingress/web
 ends: rejected route-unsupported
-rules: [preview-route-unsupported]
+rules: [preview-route-unsupported, router-end-of-life]
 shows: [always]

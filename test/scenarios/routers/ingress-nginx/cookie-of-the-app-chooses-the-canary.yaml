@@ -5,3 +5,4 @@ with:
   preview: cookie next=always
 users: ingress/web
 ends: promoted completed
+rules: [router-end-of-life]

@@ -5,7 +5,7 @@ with:
   route: nginx/web
 users: ingress/web
 ends: rejected route-unsupported
-rules: [route-default-backend]
+rules: [route-default-backend, router-end-of-life]
 shows: [defaultBackend]
 ---
 kind: Ingress

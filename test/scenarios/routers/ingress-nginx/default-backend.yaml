@@ -4,7 +4,7 @@ base: [deployment, service]
 with:
   route: nginx/web
 ends: rejected route-unsupported
-rules: [route-default-backend, route-no-stable-backend]
+rules: [route-default-backend, route-no-stable-backend, router-end-of-life]
 shows: [default backend, path]
 ---
 apiVersion: networking.k8s.io/v1

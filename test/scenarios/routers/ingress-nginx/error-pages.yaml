@@ -3,7 +3,7 @@ source: https://kubernetes.github.io/ingress-nginx/user-guide/nginx-configuratio
 base: [deployment, service-unnamed-port]
 users: ingress/web
 ends: promoted completed
-rules: [nginx-error-pages]
+rules: [nginx-error-pages, router-end-of-life]
 shows: [default-backend]
 ---
 apiVersion: networking.k8s.io/v1

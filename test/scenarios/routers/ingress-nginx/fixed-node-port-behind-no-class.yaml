@@ -4,6 +4,7 @@ with:
   image: todo-backend:4f2a9c1
   deployment: backend
 ends: promoted completed
+rules: [image-stable-mutable-tag, router-end-of-life]
 shows: [NetworkPolicy]
 ---
 apiVersion: v1

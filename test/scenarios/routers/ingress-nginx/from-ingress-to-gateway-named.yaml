@@ -5,6 +5,7 @@ with:
   route: httproute/web
 users: httproute/web
 ends: promoted completed
+rules: [bypass-ingress]
 shows: ['Ingress web']
 ---
 kind: Ingress

@@ -3,6 +3,7 @@ source: https://github.com/kubernetes-sigs/ingress2gateway/pull/286
 base: [deployment]
 users: ingress/web
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 kind: Deployment
 spec:

@@ -2,7 +2,7 @@ scenario: a canary Ingress that repeats the root path to move another one is ref
 source: https://github.com/kubernetes/ingress-nginx/issues/5327
 base: [deployment, service]
 ends: rejected route-unsupported
-only-rules: [interval-short, metrics-not-configured, nginx-canary-exists, readiness-probe-missing, router-end-of-life]
+rules: [nginx-canary-exists, router-end-of-life]
 shows: [rewritten]
 ---
 apiVersion: apps/v1

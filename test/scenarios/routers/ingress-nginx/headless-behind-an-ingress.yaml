@@ -3,6 +3,7 @@ source: https://github.com/traefik/traefik/issues/6807
 base: [deployment, service, ingress, auto-metrics]
 users: ingress/web
 ends: promoted completed
+rules: [preset-auto-selected, router-end-of-life]
 ---
 kind: Service
 spec:

@@ -8,6 +8,7 @@ with:
   route: nginx/shop-web
 users: ingress/shop-web
 ends: promoted completed
+rules: [bypass-ingress, helm-managed, preset-auto-selected, router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -5,6 +5,7 @@ with:
   deployment: shop-web
 users: ingress/shop-web
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

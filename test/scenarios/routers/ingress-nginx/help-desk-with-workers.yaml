@@ -6,6 +6,7 @@ with:
   deployment: web
 users: ingress/web
 ends: promoted completed
+rules: [bypass-load-balancer, helm-managed, image-worker-left-behind, preset-auto-selected, router-end-of-life]
 shows: [LoadBalancer]
 ---
 apiVersion: v1

@@ -3,6 +3,7 @@ source: https://github.com/kubernetes/ingress-nginx/issues/8004
 base: [deployment-own-registry, service, ingress, auto-metrics]
 users: ingress/web
 ends: promoted completed
+rules: [nginx-canary-service-in-use, preset-auto-selected, router-end-of-life]
 shows:
 - Ingress testers
 - web-canary

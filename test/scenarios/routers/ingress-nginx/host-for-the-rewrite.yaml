@@ -3,6 +3,7 @@ source: https://github.com/kubernetes/ingress-nginx/issues/9458
 base: [deployment, service, auto-metrics]
 users: ingress/web
 ends: promoted completed
+rules: [preset-auto-selected, router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

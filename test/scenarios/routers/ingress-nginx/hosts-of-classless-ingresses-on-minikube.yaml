@@ -5,6 +5,7 @@ with:
   image: registry.example/web:2-bad50
 users: ingress/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected, router-end-of-life]
 ---
 kind: Deployment
 spec:

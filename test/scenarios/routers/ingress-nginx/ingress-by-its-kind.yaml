@@ -5,6 +5,7 @@ with:
   route: ingress/web
 users: ingress/web
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

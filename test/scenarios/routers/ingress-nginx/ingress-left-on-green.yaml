@@ -6,7 +6,7 @@ with:
   route: nginx/web
 users: ingress/web
 ends: rejected route-not-found
-rules: [preset-no-data, route-no-stable-backend]
+rules: [preset-no-data, route-no-stable-backend, router-end-of-life]
 shows: [web-green]
 ---
 kind: Deployment

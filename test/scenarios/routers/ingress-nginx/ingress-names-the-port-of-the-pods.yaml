@@ -6,6 +6,7 @@ with:
   deployment: podinfo
   route: nginx/podinfo
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -2,7 +2,7 @@ scenario: an Ingress with the annotations of F5's firewall alone is not taken fo
 source: nginx/kubernetes-ingress, examples/ingress-resources/app-protect-waf/cafe-ingress.yaml
 base: [deployment-own-registry, service-unnamed-port, ingress]
 ends: rejected route-not-found
-only-rules: [interval-short, metrics-not-configured, route-none-found]
+rules: [route-none-found]
 shows: [F5]
 ---
 kind: Ingress

@@ -4,7 +4,7 @@ base: [deployment, service, ingress]
 with:
   route: nginx/web
 ends: rejected route-unsupported
-rules: [nginx-other-controller]
+rules: [nginx-other-controller, router-end-of-life]
 shows: [VirtualServer]
 ---
 kind: Ingress

@@ -4,6 +4,7 @@ base: [deployment, service, ingress]
 with:
   route: nginx/web
 ends: promoted completed
+rules: [router-end-of-life]
 shows: ['Ingress shop/web-canary']
 ---
 kind: Deployment

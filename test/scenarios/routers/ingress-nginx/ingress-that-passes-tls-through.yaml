@@ -2,7 +2,7 @@ scenario: an Ingress that passes TLS through to the pods is refused with what ca
 source: https://github.com/kubernetes/ingress-nginx/issues/7370
 base: [deployment, service]
 ends: rejected route-unsupported
-rules: [nginx-ssl-passthrough]
+rules: [nginx-ssl-passthrough, router-end-of-life]
 shows: [ssl-passthrough, "route: replicas"]
 ---
 kind: Deployment

@@ -3,6 +3,7 @@ source: https://github.com/argoproj/argo-rollouts/issues/3574
 base: [deployment-own-registry, service, ingress, auto-metrics]
 users: ingress/web
 ends: promoted completed
+rules: [preset-auto-selected, router-end-of-life]
 hides:
 - external-dns
 ---

@@ -3,6 +3,7 @@ source: https://github.com/deckhouse/deckhouse/issues/1772
 base: [deployment, service, auto-metrics]
 users: ingress/web
 ends: promoted completed
+rules: [preset-auto-selected, router-end-of-life]
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

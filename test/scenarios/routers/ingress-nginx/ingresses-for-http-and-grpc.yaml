@@ -7,6 +7,7 @@ with:
   route: ingress/api, ingress/api-grpc
 users: ingress/api
 ends: promoted completed
+rules: [preset-auto-selected, router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -3,6 +3,7 @@ source: https://github.com/kubernetes/ingress-nginx/issues/4723
 base: [deployment-own-registry, service-numeric-target, auto-metrics]
 users: ingress/web
 ends: promoted completed
+rules: [preset-auto-selected, router-end-of-life]
 shows:
 - nginx/web
 ---

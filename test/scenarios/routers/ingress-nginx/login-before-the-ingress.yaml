@@ -3,6 +3,7 @@ source: https://github.com/kubernetes-retired/contrib/issues/1492
 base: [deployment, service, ingress, auto-metrics]
 users: ingress/web
 ends: promoted completed
+rules: [preset-auto-selected, router-end-of-life]
 ---
 kind: Ingress
 metadata: { annotations: { nginx.ingress.kubernetes.io/auth-url: "https://$host/oauth2/auth", nginx.ingress.kubernetes.io/auth-signin: "https://$host/oauth2/start?rd=$escaped_request_uri" } }

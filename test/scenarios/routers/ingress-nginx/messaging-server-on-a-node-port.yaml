@@ -5,6 +5,7 @@ with:
   deployment: centrifugo
   drain: 5m
 ends: promoted completed
+rules: [helm-managed, router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

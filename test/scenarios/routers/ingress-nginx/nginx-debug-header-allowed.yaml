@@ -8,6 +8,7 @@ with:
   interval: 10s
 users: ingress/web
 ends: promoted completed
+rules: [preset-auto-selected, preview-counted, router-end-of-life]
 ---
 kind: Ingress
 spec:

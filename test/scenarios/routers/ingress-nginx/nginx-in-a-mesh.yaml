@@ -3,6 +3,7 @@ source: https://github.com/kubernetes/ingress-nginx/pull/3876
 base: [deployment, service]
 users: ingress/web
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 kind: Deployment
 spec:

@@ -5,6 +5,7 @@ with:
   deployment: llm-gateway
   route: nginx/llm
 ends: promoted completed
+rules: [helm-managed, router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -5,6 +5,7 @@ with:
   deployment: harbor-portal
 users: ingress/harbor-ingress
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

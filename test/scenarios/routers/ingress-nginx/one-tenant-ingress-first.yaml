@@ -5,6 +5,7 @@ with:
   route: nginx/web
 users: ingress/web
 ends: promoted completed
+rules: [preset-auto-selected, route-also-split, router-end-of-life]
 shows: ["tenant-north", "tenant-south"]
 ---
 kind: Ingress

@@ -4,7 +4,7 @@ base: [deployment-own-registry, service-numeric-target, ingress]
 with:
   route: nginx/web
 ends: rejected route-unsupported
-rules: [nginx-canary-exists]
+rules: [nginx-canary-exists, router-end-of-life]
 shows: [nginx.ingress.kubernetes.io/canary]
 ---
 kind: Deployment

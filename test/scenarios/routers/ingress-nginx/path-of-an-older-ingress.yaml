@@ -4,7 +4,7 @@ base: [deployment, service-unnamed-port]
 with:
   route: nginx/web
 ends: rejected route-unsupported
-rules: [nginx-path-conflict]
+rules: [nginx-path-conflict, router-end-of-life]
 shows: [Ingress web-before, shop.example.com/, Service before]
 ---
 apiVersion: networking.k8s.io/v1

@@ -3,6 +3,7 @@ source: https://github.com/argoproj/argo-rollouts/issues/3541
 base: [deployment, service]
 users: ingress/web
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

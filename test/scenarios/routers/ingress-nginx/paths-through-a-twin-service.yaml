@@ -5,6 +5,7 @@ with:
   service: web
 users: ingress/web
 ends: promoted completed
+rules: [bypass-service, preset-auto-selected, router-end-of-life]
 shows: [web-twin, requests/s bypassed the route and reached stable]
 hides: [90 requests/s]
 ---

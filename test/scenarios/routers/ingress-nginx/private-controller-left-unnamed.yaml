@@ -5,6 +5,7 @@ with:
   route: ingress/web
 users: ingress/web
 ends: promoted completed
+rules: [bypass-ingress, preset-auto-selected, router-end-of-life]
 shows:
   - web-private
 ---

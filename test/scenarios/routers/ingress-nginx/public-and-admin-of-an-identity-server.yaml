@@ -6,6 +6,7 @@ with:
   deployment: kratos
 users: ingress/kratos-public
 ends: promoted completed
+rules: [bypass-service, helm-managed, image-container-left-behind, preset-auto-selected, router-end-of-life]
 shows:
 - kratos-admin
 - kratos-automigrate

@@ -7,6 +7,7 @@ with:
     nginx/web-internal
 users: ingress/web-public
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

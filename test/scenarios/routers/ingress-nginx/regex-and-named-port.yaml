@@ -6,6 +6,7 @@ with:
   deployment: api
 users: ingress/api
 ends: promoted completed
+rules: [preset-auto-selected, router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -6,6 +6,7 @@ with:
   weights: 100
 users: ingress/web
 ends: promoted completed
+rules: [bypass-service, router-end-of-life]
 ---
 apiVersion: v1
 kind: Service

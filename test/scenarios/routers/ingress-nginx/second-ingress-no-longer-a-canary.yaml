@@ -2,6 +2,7 @@ scenario: a second Ingress of the same path whose canary annotation was set to f
 source: https://github.com/kubernetes/ingress-nginx/issues/6825
 base: [deployment, service, ingress]
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 kind: Deployment
 spec:

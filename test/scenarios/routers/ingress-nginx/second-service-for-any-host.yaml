@@ -4,6 +4,7 @@ with:
   image: ghcr.io/acme/two:2
   deployment: two
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

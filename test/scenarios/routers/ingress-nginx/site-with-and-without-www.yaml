@@ -4,6 +4,7 @@ with:
   image: ghcr.io/acme/web:2
   deployment: web
 ends: promoted completed
+rules: [image-stable-mutable-tag, router-end-of-life]
 shows: [metrics]
 ---
 apiVersion: v1

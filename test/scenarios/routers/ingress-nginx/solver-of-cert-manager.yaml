@@ -3,6 +3,7 @@ source: https://github.com/cert-manager/cert-manager/issues/5260
 base: [deployment, service]
 users: ingress/web
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

@@ -3,6 +3,7 @@ source: AgesEmpire/StellarSwipe-Backends, k8s/base/deployment.yaml
 base: [deployment, auto-metrics]
 users: ingress/web
 ends: promoted completed
+rules: [preset-auto-selected, router-end-of-life]
 ---
 kind: Deployment
 spec:

@@ -5,6 +5,7 @@ with:
   deployment: longhorn-ui
 users: ingress/longhorn-ingress
 ends: promoted completed
+rules: [helm-managed, router-end-of-life]
 ---
 apiVersion: v1
 kind: ServiceAccount

@@ -8,6 +8,7 @@ with:
   keep-stable: 10s
 users: ingress/web
 ends: promoted completed
+rules: [bypass-ingress, bypass-service, preset-auto-selected, router-end-of-life]
 shows:
 - web-preview
 ---

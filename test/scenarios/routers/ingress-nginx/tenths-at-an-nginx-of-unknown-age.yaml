@@ -5,5 +5,6 @@ with:
   weights: 0.2, 0.5, 5
 users: ingress/web
 ends: promoted completed
+rules: [router-end-of-life, weight-granularity]
 shows:
   - canary-weight-total

@@ -3,6 +3,7 @@ source: kubectl create ingress web --class=nginx --rule="web.example.com/*=web:8
 base: [deployment]
 users: ingress/web
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 kind: Deployment
 spec:

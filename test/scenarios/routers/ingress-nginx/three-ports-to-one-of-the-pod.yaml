@@ -6,7 +6,7 @@ with:
   deployment: argocd-server
 users: ingress/argocd-server
 ends: promoted completed
-only-rules: [interval-short, preset-auto-selected, readiness-probe-missing, router-end-of-life]
+rules: [preset-auto-selected, router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -3,7 +3,7 @@ source: ingress-nginx, one Ingress for each host
 base: [deployment-own-registry, service-unnamed-port]
 users: ingress/web2
 ends: promoted completed
-only-rules: [interval-short, metrics-not-configured, readiness-probe-missing, router-end-of-life]
+rules: [router-end-of-life]
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

@@ -5,7 +5,7 @@ with:
   route: nginx/web
 users: ingress/web
 ends: promoted completed
-only-rules: [interval-short, metrics-not-configured, readiness-probe-missing, route-also-split, router-end-of-life]
+rules: [route-also-split, router-end-of-life]
 ---
 apiVersion: networking.k8s.io/v1
 kind: Ingress

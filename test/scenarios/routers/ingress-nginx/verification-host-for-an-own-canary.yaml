@@ -7,6 +7,7 @@ with:
   canary-deployment: web-verification
 users: ingress/web
 ends: promoted completed
+rules: [pair-direct-service, router-end-of-life]
 ---
 kind: Ingress
 spec:

@@ -5,6 +5,7 @@ with:
   route: nginx/web
 users: ingress/web
 ends: promoted completed
+rules: [bypass-ingress, bypass-service, preset-auto-selected, router-end-of-life]
 shows: ["web-socket"]
 ---
 kind: Deployment

@@ -5,6 +5,7 @@ with:
   route: virtualservice/web-80, virtualservice/web-81
 users: virtualservice/web-80
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 kind: Deployment
 spec:

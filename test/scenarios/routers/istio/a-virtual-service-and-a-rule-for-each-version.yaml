@@ -4,6 +4,7 @@ with:
   image: registry.example/svc-a:v1-1.1
   deployment: svc-a-v1-1
 ends: promoted completed
+rules: [service-split-by-subset]
 shows:
 - virtualservice/svc-a-v1-1
 hides:

@@ -4,6 +4,7 @@ base: [deployment-own-registry]
 with:
   route: virtualservice/web
 ends: promoted completed
+rules: [service-split-by-subset]
 hides: [Select metrics by]
 ---
 kind: Deployment

@@ -10,6 +10,7 @@ with:
   checks: /metrics
 users: virtualservice/podinfo
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

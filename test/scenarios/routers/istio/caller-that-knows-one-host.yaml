@@ -5,6 +5,7 @@ with:
   image: ghcr.io/acme/web:2-bad50
 users: virtualservice/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -5,6 +5,7 @@ with:
   match: header x-team=qa
 users: virtualservice/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

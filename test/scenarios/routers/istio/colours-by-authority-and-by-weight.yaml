@@ -6,6 +6,7 @@ with:
   deployment: web-blue
 users: virtualservice/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected, route-weights-scaled]
 rps: 100
 ---
 apiVersion: apps/v1

@@ -2,7 +2,7 @@ scenario: a rule for TCP that gives a fifth to a subset of another Service is sp
 source: https://github.com/fluxcd/flagger/issues/1807
 base: [deployment]
 ends: promoted completed
-rules: [route-splits-connections]
+rules: [route-splits-connections, route-weights-scaled]
 ---
 apiVersion: v1
 kind: Service

@@ -3,7 +3,7 @@ source: https://github.com/fluxcd/flagger/issues/703
 base: [deployment, service, auto-metrics]
 users: virtualservice/web
 ends: promoted completed
-rules: [istio-fault-injection]
+rules: [istio-fault-injection, preset-auto-selected]
 shows: ["spec.http[0]"]
 ---
 apiVersion: networking.istio.io/v1

@@ -6,6 +6,7 @@ with:
   deployment: web
 users: virtualservice/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 apiVersion: v1
 kind: Namespace

@@ -3,6 +3,7 @@ source: https://github.com/argoproj/argo-rollouts/pull/4332
 base: [deployment, auto-metrics]
 users: virtualservice/web
 ends: promoted completed
+rules: [preset-auto-selected, route-weights-scaled]
 ---
 apiVersion: v1
 kind: Service

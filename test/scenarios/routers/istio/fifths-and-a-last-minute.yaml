@@ -14,6 +14,7 @@ with:
 rps: 20
 users: virtualservice/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

@@ -3,6 +3,7 @@ source: https://github.com/fluxcd/flagger/issues/434
 base: [deployment, auto-metrics]
 users: virtualservice/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 kind: Deployment
 spec:

@@ -7,6 +7,7 @@ with:
     virtualservice/web-internal
 users: virtualservice/web-public
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

@@ -7,6 +7,7 @@ with:
   route: virtualservice/podinfo
 users: virtualservice/podinfo
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -6,6 +6,7 @@ with:
   weights: 25, 50, 75, 100
 users: virtualservice/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

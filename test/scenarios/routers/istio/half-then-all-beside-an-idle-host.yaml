@@ -6,6 +6,7 @@ with:
   weights: 50, 100
 users: virtualservice/web
 ends: promoted completed
+rules: [bypass-service, preset-auto-selected]
 ---
 kind: Deployment
 spec:

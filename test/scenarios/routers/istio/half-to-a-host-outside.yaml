@@ -2,6 +2,7 @@ scenario: half of the calls go to a host outside the cluster, and keep doing so
 source: https://github.com/istio/istio/issues/8026
 base: [deployment-own-registry, service]
 ends: promoted completed
+rules: [route-weights-scaled]
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

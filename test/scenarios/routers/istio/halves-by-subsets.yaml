@@ -3,6 +3,7 @@ source: https://github.com/fluxcd/flagger/issues/650
 base: [deployment, auto-metrics]
 users: virtualservice/web
 ends: promoted completed
+rules: [preset-auto-selected, route-weights-scaled, service-split-by-subset]
 ---
 kind: Deployment
 spec:

@@ -3,6 +3,7 @@ source: https://github.com/istio/istio/issues/17181
 base: [deployment, service]
 users: virtualservice/web
 ends: promoted completed
+rules: [mesh-consistent-hash]
 shows: ['consistentHash']
 ---
 apiVersion: networking.istio.io/v1

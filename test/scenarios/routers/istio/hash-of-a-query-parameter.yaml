@@ -9,6 +9,7 @@ with:
   weights: 20, 40, 50
 users: virtualservice/reviews
 ends: promoted completed
+rules: [mesh-consistent-hash, preset-auto-selected]
 shows:
 - consistentHash
 ---

@@ -5,6 +5,7 @@ with:
   image: registry.example/web:2-bad50
 users: virtualservice/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]
 ---
 kind: Deployment
 spec:

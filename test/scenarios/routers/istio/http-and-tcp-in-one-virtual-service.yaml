@@ -3,6 +3,7 @@ source: https://github.com/istio/istio/issues/39811
 base: [deployment-own-registry, service, auto-metrics]
 users: virtualservice/web
 ends: promoted completed
+rules: [preset-auto-selected, route-splits-connections]
 ---
 kind: Deployment
 spec:

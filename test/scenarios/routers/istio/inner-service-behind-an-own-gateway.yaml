@@ -6,6 +6,7 @@ with:
   deployment: api
 users: virtualservice/api
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

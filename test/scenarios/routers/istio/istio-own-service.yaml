@@ -5,6 +5,7 @@ with:
   deployment: svc-v1
 users: virtualservice/svc
 ends: promoted completed
+rules: [bypass-service]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -3,6 +3,7 @@ source: https://github.com/argoproj/argo-rollouts/issues/1364
 base: [deployment, service, auto-metrics]
 users: virtualservice/web
 ends: promoted completed
+rules: [preset-auto-selected, route-weights-scaled]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -5,6 +5,7 @@ with:
   route: virtualservice/web
 users: virtualservice/web
 ends: promoted completed
+rules: [bypass-route, preset-auto-selected]
 shows:
   - web-gateway
 ---

@@ -2,6 +2,7 @@ scenario: a VirtualService that answers 403 for the metrics to all but Prometheu
 source: https://github.com/istio/istio/issues/53674
 base: [deployment, service]
 ends: promoted completed
+rules: [istio-fault-injection]
 ---
 kind: Deployment
 spec:

@@ -3,6 +3,7 @@ source: https://github.com/fluxcd/flagger/issues/1415
 base: [deployment, service, auto-metrics]
 users: virtualservice/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

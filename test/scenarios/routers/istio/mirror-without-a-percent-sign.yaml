@@ -6,6 +6,7 @@ with:
   mirror: '50'
   allow: repeated-requests
 ends: promoted completed
+rules: [mirror-repeated-requests]
 ---
 kind: Deployment
 spec:

@@ -5,6 +5,7 @@ with:
   deployment: callme-v2
 users: virtualservice/callme
 ends: promoted completed
+rules: [route-weights-scaled, service-split-by-subset]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -6,6 +6,7 @@ with:
   deployment: productpage-v1
 users: virtualservice/productpage
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -5,6 +5,7 @@ with:
   deployment: frontend
 users: virtualservice/frontend-ingress
 ends: promoted completed
+rules: [bypass-service]
 shows: ['frontend-external']
 ---
 apiVersion: apps/v1

@@ -6,6 +6,7 @@ with:
   route: virtualservice/web, virtualservice/web-mesh
 users: virtualservice/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]
 ---
 kind: Deployment
 spec:

@@ -3,6 +3,7 @@ source: https://github.com/fluxcd/flagger/issues/439
 base: [deployment, service, auto-metrics]
 users: virtualservice/web
 ends: promoted completed
+rules: [preset-auto-selected]
 hides: ["pools-canary"]
 ---
 apiVersion: networking.istio.io/v1

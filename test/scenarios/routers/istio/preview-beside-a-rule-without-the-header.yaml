@@ -5,7 +5,7 @@ with:
   preview: header x-canary=yes
 users: virtualservice/web
 ends: rejected route-unsupported
-rules: [preview-route-unsupported]
+rules: [preview-route-unsupported, preset-auto-selected]
 shows: [x-canary]
 ---
 apiVersion: networking.istio.io/v1

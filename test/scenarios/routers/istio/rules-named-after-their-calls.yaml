@@ -5,6 +5,7 @@ with:
   route: vs/web
 users: virtualservice/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 kind: Deployment
 spec:

@@ -6,6 +6,7 @@ with:
   deployment: api
 users: virtualservice/api
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

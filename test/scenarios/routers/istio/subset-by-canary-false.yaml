@@ -3,6 +3,7 @@ source: https://github.com/argoproj/argo-rollouts/issues/3884
 base: [deployment-own-registry, service, auto-metrics]
 users: virtualservice/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 kind: Deployment
 spec:

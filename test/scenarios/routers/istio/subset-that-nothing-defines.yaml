@@ -4,6 +4,7 @@ with:
   image: ghcr.io/acme/details-v1:2
   deployment: details-v1
 ends: promoted completed
+rules: [istio-fault-injection, istio-undefined-subset]
 shows: ["DestinationRule"]
 ---
 apiVersion: apps/v1

@@ -6,6 +6,7 @@ with:
   deployment: service-1-944
 users: virtualservice/my-virtualservice
 ends: promoted completed
+rules: [preset-auto-selected, route-weights-scaled, service-split-by-subset]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -6,6 +6,7 @@ with:
   deployment: reviews-v3
 users: virtualservice/reviews
 ends: promoted completed
+rules: [preset-auto-selected, service-split-by-subset]
 ---
 apiVersion: apps/v1
 kind: Deployment

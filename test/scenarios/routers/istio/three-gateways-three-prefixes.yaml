@@ -9,6 +9,7 @@ with:
     virtualservice/office
 users: virtualservice/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]
 ---
 apiVersion: networking.istio.io/v1beta1
 kind: VirtualService

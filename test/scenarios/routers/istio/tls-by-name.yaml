@@ -4,6 +4,7 @@ with:
   image: ghcr.io/acme/proxy:2
   deployment: proxy
 ends: promoted completed
+rules: [route-splits-connections]
 ---
 apiVersion: apps/v1
 kind: Deployment

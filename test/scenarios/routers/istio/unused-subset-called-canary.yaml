@@ -7,6 +7,7 @@ with:
   route: virtualservice/web
 users: virtualservice/web
 ends: promoted completed
+rules: [image-stable-mutable-tag, preset-auto-selected]
 shows: [DestinationRule]
 ---
 apiVersion: v1

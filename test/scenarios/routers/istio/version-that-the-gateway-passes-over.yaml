@@ -6,7 +6,7 @@ with:
   route: virtualservice/hello
 users: virtualservice/hello
 ends: rejected route-not-found
-only-rules: [interval-short, istio-subset-unrouted, metrics-not-configured, readiness-probe-missing, service-split-by-subset]
+rules: [istio-subset-unrouted, service-split-by-subset]
 shows: [v2, "`subset: v1`"]
 ---
 apiVersion: apps/v1

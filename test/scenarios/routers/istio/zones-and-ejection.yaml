@@ -3,6 +3,7 @@ source: https://github.com/fluxcd/flagger/issues/1719
 base: [deployment, service, auto-metrics]
 users: virtualservice/web
 ends: promoted completed
+rules: [preset-auto-selected]
 shows: ["DestinationRule", "web-zones"]
 ---
 apiVersion: networking.istio.io/v1

@@ -4,6 +4,7 @@ base: [deployment, service]
 with:
   command: plan
 ends: planned planned
+rules: [route-weights-scaled]
 shows: ['httpproxy/web']
 ---
 kind: Deployment

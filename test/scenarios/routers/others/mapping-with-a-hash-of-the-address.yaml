@@ -2,6 +2,7 @@ scenario: a Mapping with the namespace in its host and a hash of the address is 
 source: https://github.com/emissary-ingress/emissary/issues/2165
 base: [deployment-own-registry, service]
 ends: promoted completed
+rules: [route-pod-affinity]
 shows:
 - ring_hash
 hides:

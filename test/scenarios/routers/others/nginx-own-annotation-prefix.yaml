@@ -5,6 +5,7 @@ with:
   command: plan
   route: nginx/web
 ends: planned planned
+rules: [nginx-unknown-class, router-end-of-life]
 shows: ["prefix"]
 ---
 apiVersion: networking.k8s.io/v1

@@ -7,6 +7,7 @@ with:
   allow: counted-preview
 users: ingress/web
 ends: promoted completed
+rules: [nginx-unknown-class, preset-auto-selected, preview-counted, router-end-of-life]
 ---
 kind: Deployment
 spec:

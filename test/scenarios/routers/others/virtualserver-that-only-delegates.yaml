@@ -4,7 +4,7 @@ base: [deployment-own-registry, service-unnamed-port]
 with:
   route: virtualserver/web
 ends: rejected route-not-found
-only-rules: [interval-short, metrics-not-configured, readiness-probe-missing, route-delegates]
+rules: [route-delegates]
 shows: [virtualserverroute/web-paths]
 ---
 apiVersion: k8s.nginx.org/v1

@@ -2,6 +2,7 @@ scenario: a VirtualServer whose routes match by method, and partly redirect, is 
 source: https://github.com/nginx/kubernetes-ingress/issues/5445
 base: [deployment-own-registry, service]
 ends: promoted completed
+rules: [f5-dynamic-reload]
 ---
 apiVersion: k8s.nginx.org/v1
 kind: VirtualServer

@@ -6,6 +6,7 @@ with:
   weights: 10, 20, 50
 users: service/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 kind: Deployment
 spec:

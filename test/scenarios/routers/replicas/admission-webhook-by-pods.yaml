@@ -7,7 +7,7 @@ with:
   weights: ""
   interval: 10s
 ends: rejected route-unsupported
-rules: [replicas-rounding]
+rules: [replicas-rounding, helm-managed, weights-merged]
 shows: [weights, "50"]
 ---
 apiVersion: apps/v1

@@ -8,7 +8,7 @@ with:
   weights: '25'
 users: service/ui
 ends: rejected unsafe-strategy
-rules: [strategy-max-unavailable]
+rules: [strategy-max-unavailable, helm-managed, preset-auto-selected]
 shows: [maxUnavailable]
 hides: ["allow: maxUnavailable"]
 ---

@@ -5,7 +5,7 @@ with:
   deployment: web
   route: replicas
 ends: promoted completed
-rules: [image-container-left-behind]
+rules: [image-container-left-behind, autoscaler-frozen, helm-managed]
 shows: ['clear-pid=IMAGE']
 hides: ['proxy=IMAGE clear-pid']
 ---

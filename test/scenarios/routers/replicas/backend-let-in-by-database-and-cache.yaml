@@ -7,6 +7,7 @@ with:
   route: replicas
 users: service/backend
 ends: promoted completed
+rules: [autoscaler-frozen, preset-auto-selected]
 ---
 apiVersion: v1
 kind: ConfigMap

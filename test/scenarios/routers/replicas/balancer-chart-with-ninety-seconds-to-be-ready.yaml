@@ -5,6 +5,7 @@ with:
   route: replicas
 users: service/web
 ends: promoted completed
+rules: [helm-managed, preset-auto-selected]
 ---
 kind: Deployment
 metadata:

@@ -7,7 +7,7 @@ with:
   weights: '25'
 users: service/web
 ends: rejected invalid-config
-rules: [pair-container-missing]
+rules: [pair-container-missing, pair-template-differs]
 shows: ['"web"']
 ---
 kind: Deployment

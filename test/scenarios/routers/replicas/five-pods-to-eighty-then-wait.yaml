@@ -8,6 +8,7 @@ with:
   until: 80
 users: service/web
 ends: paused paused
+rules: [preset-auto-selected]
 ---
 kind: Deployment
 spec:

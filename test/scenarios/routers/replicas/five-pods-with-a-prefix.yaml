@@ -6,7 +6,7 @@ with:
   route: replicas
   weights: 5, 10, 20, 50, 80
 ends: rejected route-unsupported
-rules: [replicas-rounding]
+rules: [replicas-rounding, image-stable-mutable-tag, weights-merged]
 shows: [weights, "allow: rounding"]
 ---
 apiVersion: v1

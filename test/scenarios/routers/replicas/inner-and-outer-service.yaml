@@ -8,6 +8,7 @@ with:
   route: replicas
 users: service/frontend-external
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

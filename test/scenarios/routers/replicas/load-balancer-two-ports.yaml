@@ -8,6 +8,7 @@ with:
   weights: 25, 50
 users: service/edge
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -5,6 +5,7 @@ with:
   image: web:4f2a9c1
   route: replicas
 ends: promoted completed
+rules: [image-container-left-behind, image-stable-mutable-tag]
 shows: [db-migrate]
 ---
 kind: Deployment

@@ -9,6 +9,7 @@ with:
   weights: 10, 25
 users: service/web
 ends: rolled-back metric-failed
+rules: [pair-capacity, preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -7,6 +7,7 @@ with:
   route: replicas
 users: service/web-svc
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]
 ---
 apiVersion: v1
 kind: Secret

@@ -5,7 +5,7 @@ with:
   route: replicas
   weights: "20, 50"
 ends: rejected route-unsupported
-rules: [replicas-rounding]
+rules: [replicas-rounding, weights-merged]
 shows: ["weights: 50"]
 ---
 kind: Deployment

@@ -7,6 +7,7 @@ with:
   route: replicas
   weights: 25, 50
 ends: promoted completed
+rules: [helm-managed]
 ---
 apiVersion: v1
 kind: ConfigMap

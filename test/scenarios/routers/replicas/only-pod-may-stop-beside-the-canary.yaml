@@ -5,7 +5,7 @@ with:
   route: replicas
 users: service/web
 ends: promoted completed
-only-rules: [interval-short, metrics-not-configured, readiness-probe-missing, strategy-canary-serves-alone]
+rules: [strategy-canary-serves-alone]
 ---
 kind: Deployment
 spec:

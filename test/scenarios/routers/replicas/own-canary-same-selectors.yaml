@@ -8,6 +8,7 @@ with:
   weights: 25, 50
 users: service/guestbook
 ends: promoted completed
+rules: [pair-capacity]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -5,6 +5,7 @@ with:
   deployment: petclinic
   route: replicas
 ends: promoted completed
+rules: [service-selects-no-pods]
 shows: ["app=petclini"]
 ---
 apiVersion: apps/v1

@@ -4,6 +4,7 @@ base: [deployment, service]
 with:
   route: replicas
 ends: promoted completed
+rules: [replicas-not-ready-addresses]
 shows: ['publishNotReadyAddresses']
 ---
 kind: Deployment

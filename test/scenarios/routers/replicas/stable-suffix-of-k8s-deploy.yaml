@@ -9,6 +9,7 @@ with:
   service: web
 users: service/web
 ends: promoted completed
+rules: [bypass-service, preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

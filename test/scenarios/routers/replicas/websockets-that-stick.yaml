@@ -7,6 +7,7 @@ with:
 rps: 20
 users: service/web
 ends: promoted completed
+rules: [route-version-affinity]
 shows: ['ClientIP']
 ---
 apiVersion: v1

@@ -6,6 +6,7 @@ with:
   route: replicas
 users: service/temporal-frontend
 ends: promoted completed
+rules: [helm-managed]
 ---
 apiVersion: apps/v1
 kind: Deployment

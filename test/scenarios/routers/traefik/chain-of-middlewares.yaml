@@ -5,6 +5,7 @@ with:
   deployment: meow
   route: IngressRoute/meow-svc-https-wc-mtls
 ends: promoted completed
+rules: [traefik-empty-services]
 ---
 apiVersion: apps/v1
 kind: Deployment

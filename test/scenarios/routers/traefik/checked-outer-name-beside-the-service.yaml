@@ -2,6 +2,7 @@ scenario: a TraefikService that shares with a checked ExternalName is split in t
 source: https://github.com/traefik/traefik/issues/11622
 base: [deployment, service]
 ends: promoted completed
+rules: [route-weights-scaled, traefik-empty-services]
 shows:
   - traefikservice/web
 ---

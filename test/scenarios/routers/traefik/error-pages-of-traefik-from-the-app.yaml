@@ -2,6 +2,7 @@ scenario: an IngressRoute whose error pages come from the same Service over TLS 
 source: https://github.com/traefik/traefik/issues/13042
 base: [deployment-own-registry, service]
 ends: promoted completed
+rules: [traefik-empty-services]
 ---
 kind: Deployment
 spec:

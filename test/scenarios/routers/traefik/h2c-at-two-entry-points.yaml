@@ -6,6 +6,7 @@ with:
     - ingressroute/web-tls
     - ingressroute/web-plain
 ends: promoted completed
+rules: [traefik-empty-services]
 shows:
 - web-tls
 - web-plain

@@ -5,6 +5,7 @@ with:
   deployment: web
   route: ingressroute/web
 ends: promoted completed
+rules: [route-weights-scaled, traefik-empty-services]
 ---
 apiVersion: v1
 kind: Namespace

@@ -4,7 +4,7 @@ base: [deployment, service]
 with:
   route: ingressroute/web
 ends: rejected route-unsupported
-rules: [traefik-pod-affinity]
+rules: [traefik-pod-affinity, traefik-empty-services]
 shows: [sticky.cookie, weighted.sticky.cookie, "allow: IngressRoute/web"]
 ---
 apiVersion: traefik.io/v1alpha1

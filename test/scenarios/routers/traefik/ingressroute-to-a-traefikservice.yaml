@@ -2,7 +2,7 @@ scenario: a TraefikService is found behind the IngressRoute that leads to it, an
 source: a workflow without `route`, written when IngressRoutes were not split
 base: [deployment, service]
 ends: promoted completed
-rules: [bypass-route]
+rules: [bypass-route, traefik-empty-services]
 shows: [traefikservice/web, IngressRoute office]
 ---
 apiVersion: traefik.io/v1alpha1

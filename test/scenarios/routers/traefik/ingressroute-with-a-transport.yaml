@@ -2,6 +2,7 @@ scenario: an IngressRoute that speaks TLS with the pods by a transport, and chec
 source: https://github.com/traefik/traefik/issues/7693
 base: [deployment, service]
 ends: promoted completed
+rules: [traefik-empty-services]
 shows: ["ingressroute/web"]
 ---
 apiVersion: traefik.io/v1alpha1

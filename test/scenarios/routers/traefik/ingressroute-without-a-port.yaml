@@ -4,6 +4,7 @@ with:
   image: ghcr.io/acme/media-organizr:2
   deployment: media-organizr
 ends: promoted completed
+rules: [traefik-empty-services]
 ---
 apiVersion: apps/v1
 kind: Deployment

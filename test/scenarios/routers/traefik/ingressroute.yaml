@@ -2,6 +2,7 @@ scenario: an IngressRoute straight to the Service is found and split
 source: k3s, whose Traefik has its own kinds
 base: [deployment, service]
 ends: promoted completed
+rules: [traefik-empty-services]
 shows: ['ingressroute/web', 'allowEmptyServices']
 ---
 apiVersion: traefik.io/v1alpha1

@@ -2,6 +2,7 @@ scenario: an IngressRoute with middlewares of another namespace and a named port
 source: https://github.com/traefik/traefik/issues/11517
 base: [deployment, service-numeric-target]
 ends: promoted completed
+rules: [traefik-empty-services]
 ---
 apiVersion: traefik.io/v1alpha1
 kind: IngressRoute

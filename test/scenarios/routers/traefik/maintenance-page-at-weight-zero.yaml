@@ -5,6 +5,7 @@ with:
   route: ingressroute/web
   weights: 5, 50
 ends: promoted completed
+rules: [traefik-empty-services]
 ---
 kind: Deployment
 spec:

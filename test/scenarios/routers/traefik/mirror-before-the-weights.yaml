@@ -2,6 +2,7 @@ scenario: a weighted TraefikService is found behind one that mirrors its request
 source: https://github.com/traefik/traefik/issues/5242
 base: [deployment, service]
 ends: promoted completed
+rules: [traefik-empty-services]
 shows: ["traefikservice/web"]
 ---
 apiVersion: traefik.io/v1alpha1

@@ -4,6 +4,7 @@ base: [deployment, service]
 with:
   route: ingressroute/web-secure
 ends: promoted completed
+rules: [bypass-route, traefik-empty-services]
 ---
 apiVersion: traefik.io/v1alpha1
 kind: IngressRoute

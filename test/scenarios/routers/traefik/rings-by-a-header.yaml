@@ -2,6 +2,7 @@ scenario: an IngressRoute that strips a prefix, and sends one ring of users to a
 source: https://github.com/microsoft/bedrock/issues/823
 base: [deployment, service]
 ends: promoted completed
+rules: [traefik-empty-services]
 shows: [ingressroute/web]
 ---
 apiVersion: apps/v1

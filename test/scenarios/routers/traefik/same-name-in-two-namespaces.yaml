@@ -2,6 +2,7 @@ scenario: an IngressRoute that splits between Services of one name in two namesp
 source: https://github.com/traefik/traefik/issues/7223
 base: [deployment, service]
 ends: promoted completed
+rules: [route-weights-scaled, traefik-empty-services]
 shows: ["ingressroute/web"]
 ---
 apiVersion: traefik.io/v1alpha1

@@ -2,6 +2,7 @@ scenario: a Service with labels of a policy and the version, that have to be on 
 source: https://github.com/fluxcd/flagger/issues/1404
 base: [deployment, service]
 ends: promoted completed
+rules: [traefik-empty-services]
 ---
 kind: Deployment
 spec:

@@ -2,7 +2,7 @@ scenario: node ports of an IngressRouteTCP are told of, as those of an IngressRo
 source: traefik/traefik, pkg/provider/kubernetes/crd/fixtures/tcp/with_node_port_service_lb.yml
 base: [deployment-own-registry]
 ends: rejected route-unsupported
-rules: [traefik-node-port]
+rules: [traefik-node-port, route-splits-connections]
 shows: [nodePortLB]
 ---
 apiVersion: v1

@@ -2,6 +2,7 @@ scenario: an IngressRoute that splits three to one between two apps, of which th
 source: https://github.com/cnych/qikqiak.com/issues/133
 base: [deployment, service]
 ends: promoted completed
+rules: [route-weights-scaled, traefik-empty-services]
 shows: [ingressroute/web]
 ---
 apiVersion: apps/v1

@@ -4,6 +4,7 @@ base: [deployment, service]
 with:
   command: plan
 ends: planned planned
+rules: [linkerd-override-middleware, traefik-empty-services]
 shows: ["l5d-dst-override"]
 ---
 kind: Deployment

@@ -2,6 +2,7 @@ scenario: a Service that is wrapped in a TraefikService of its own, inside the w
 source: https://github.com/traefik/traefik/issues/8661
 base: [deployment-own-registry, service-numeric-target]
 ends: promoted completed
+rules: [traefik-empty-services]
 shows:
 - web-counted
 ---

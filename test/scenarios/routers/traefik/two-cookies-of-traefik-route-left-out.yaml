@@ -2,6 +2,7 @@ scenario: a TraefikService with a cookie for the version and one for the pod is 
 source: https://github.com/traefik/traefik/issues/7767
 base: [deployment-own-registry, service]
 ends: promoted completed
+rules: [route-version-affinity, traefik-empty-services]
 shows:
 - traefikservice/web
 - cookie

@@ -5,6 +5,7 @@ with:
   service: web-stable
   route: traefikservice/web
 ends: promoted completed
+rules: [bypass-service, route-weights-scaled, traefik-empty-services]
 shows:
   - web-preview
 ---

@@ -6,6 +6,7 @@ with:
   weights: 25, 50
 users: service/web
 ends: promoted completed
+rules: [autoscaler-frozen, preset-auto-selected]
 ---
 kind: Deployment
 spec:

@@ -3,7 +3,6 @@ source: prometheus-adapter, an autoscaler by requests a second
 base: [deployment, service, httproute]
 users: httproute/web
 ends: promoted completed
-only-rules: [interval-short, metrics-not-configured, readiness-probe-missing]
 ---
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler

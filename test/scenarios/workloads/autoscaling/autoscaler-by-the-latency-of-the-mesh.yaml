@@ -3,6 +3,7 @@ source: https://github.com/argoproj/argo-rollouts/issues/33
 base: [deployment, service-numeric-target, auto-metrics]
 users: virtualservice/web
 ends: promoted completed
+rules: [hpa-shared-metrics, preset-auto-selected]
 ---
 apiVersion: networking.istio.io/v1
 kind: VirtualService

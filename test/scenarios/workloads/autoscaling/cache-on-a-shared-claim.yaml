@@ -5,7 +5,7 @@ with:
   deployment: web
   route: replicas
 ends: rejected unsafe-strategy
-rules: [pvc-read-write-once]
+rules: [pvc-read-write-once, autoscaler-frozen]
 shows: [ReadWriteOnce, PersistentVolumeClaim/cache]
 ---
 apiVersion: v1

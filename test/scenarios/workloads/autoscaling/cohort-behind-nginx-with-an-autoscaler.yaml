@@ -6,6 +6,7 @@ with:
   match: header X-Canary=canary
 users: ingress/web
 ends: promoted completed
+rules: [preset-auto-selected, router-end-of-life]
 ---
 kind: Deployment
 spec:

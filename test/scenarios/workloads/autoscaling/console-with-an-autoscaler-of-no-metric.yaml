@@ -5,6 +5,7 @@ with:
   deployment: web
   route: nginx/web
 ends: rolled-back canary-not-ready
+rules: [helm-managed, router-end-of-life]
 shows: [CrashLoopBackOff]
 ---
 apiVersion: v1

@@ -5,6 +5,7 @@ with:
   weights: 10, 50
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 shows:
   - 4 pods
 ---

@@ -7,6 +7,7 @@ with:
   route: virtualservice/web
 users: virtualservice/web
 ends: promoted completed
+rules: [helm-managed, preset-auto-selected]
 ---
 apiVersion: v1
 kind: ServiceAccount

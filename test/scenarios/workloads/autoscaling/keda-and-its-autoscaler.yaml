@@ -3,6 +3,7 @@ source: https://github.com/fluxcd/flagger/issues/1118
 base: [deployment, service, auto-metrics]
 users: httproute/web
 ends: promoted completed
+rules: [autoscaler-frozen, preset-auto-selected]
 shows: ['ScaledObject']
 ---
 apiVersion: keda.sh/v1alpha1

@@ -3,6 +3,7 @@ source: https://github.com/kedacore/keda/issues/2720
 base: [deployment, service, ingress]
 users: ingress/web
 ends: promoted completed
+rules: [autoscaler-frozen, router-end-of-life]
 shows: ['ScaledObject']
 ---
 kind: Deployment

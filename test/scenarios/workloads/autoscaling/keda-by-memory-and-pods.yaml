@@ -5,6 +5,7 @@ with:
   route: replicas
   weights: 20, 50
 ends: promoted completed
+rules: [autoscaler-frozen]
 shows: ['ScaledObject']
 ---
 kind: Deployment

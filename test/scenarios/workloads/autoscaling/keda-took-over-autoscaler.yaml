@@ -3,6 +3,7 @@ source: https://github.com/fluxcd/flagger/issues/1646
 base: [deployment-own-registry, service, auto-metrics]
 users: virtualservice/web
 ends: promoted completed
+rules: [autoscaler-frozen, preset-auto-selected]
 ---
 apiVersion: networking.istio.io/v1beta1
 kind: VirtualService

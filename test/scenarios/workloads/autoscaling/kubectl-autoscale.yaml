@@ -6,6 +6,7 @@ with:
   weights: 25, 50
 users: service/web
 ends: promoted completed
+rules: [autoscaler-frozen, weights-merged]
 ---
 kind: Deployment
 spec:

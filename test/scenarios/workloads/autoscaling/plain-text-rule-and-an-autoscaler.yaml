@@ -3,6 +3,7 @@ source: https://github.com/fluxcd/flagger/issues/666
 base: [deployment, service, auto-metrics]
 users: virtualservice/web
 ends: promoted completed
+rules: [preset-auto-selected, progress-deadline-short]
 shows:
   - DestinationRule
   - progressDeadlineSeconds

@@ -6,6 +6,7 @@ with:
   deployment: podinfo
 users: httproute/podinfo
 ends: promoted completed
+rules: [preset-auto-selected, progress-deadline-short]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -3,6 +3,7 @@ source: https://github.com/kubernetes-sigs/prometheus-adapter/issues/232
 base: [deployment, service, httproute]
 users: httproute/web
 ends: promoted completed
+rules: [hpa-shared-metrics]
 ---
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler

@@ -3,6 +3,7 @@ source: https://github.com/kedacore/keda/issues/6709
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web
 ends: promoted completed
+rules: [autoscaler-frozen, preset-auto-selected]
 shows: ["ScaledObject"]
 ---
 kind: Deployment

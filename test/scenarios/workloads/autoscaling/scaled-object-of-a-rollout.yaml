@@ -2,7 +2,6 @@ scenario: a ScaledObject that scales a Rollout of the same name is not that of t
 source: https://github.com/kedacore/keda/issues/4344
 base: [deployment, service, httproute]
 ends: promoted completed
-only-rules: [interval-short, metrics-not-configured, readiness-probe-missing]
 ---
 kind: Deployment
 spec:

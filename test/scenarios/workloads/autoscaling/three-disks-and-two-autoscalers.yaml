@@ -5,7 +5,7 @@ with:
   deployment: web
   route: nginx/web
 ends: rejected unsafe-strategy
-rules: [pvc-read-write-once]
+rules: [pvc-read-write-once, route-also-split, router-end-of-life, vpa-on-stable]
 shows: [PersistentVolumeClaim/web-data, PersistentVolumeClaim/web-logs, PersistentVolumeClaim/web-uploads]
 ---
 apiVersion: v1

@@ -8,6 +8,7 @@ with:
 users: ingress/web
 rps: 20
 ends: rolled-back metric-failed
+rules: [helm-managed, preset-auto-selected, router-end-of-life]
 ---
 apiVersion: v1
 kind: ServiceAccount

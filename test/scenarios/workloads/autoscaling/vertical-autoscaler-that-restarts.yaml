@@ -3,6 +3,7 @@ source: kubernetes/autoscaler, the example of the VerticalPodAutoscaler
 base: [deployment, service, httproute]
 users: httproute/web
 ends: promoted completed
+rules: [vpa-on-stable]
 shows: ['VerticalPodAutoscaler shop/web', 'updateMode: Off']
 ---
 apiVersion: autoscaling.k8s.io/v1

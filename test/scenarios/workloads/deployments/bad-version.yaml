@@ -6,6 +6,7 @@ with:
   interval: 10s
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]
 result: { steps: [{ metrics: [{ name: "http: failures", verdict: failed }, { name: "http: latency", verdict: pass }] }] }
 shows: ["`http: failures`", "**What to do next**: Find the cause"]
 hides: [mermaid]

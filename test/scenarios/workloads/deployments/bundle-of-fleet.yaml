@@ -3,6 +3,7 @@ source: Rancher, a chart by Continuous Delivery
 base: [deployment, service]
 users: ingress/web
 ends: promoted completed
+rules: [helm-managed, router-end-of-life]
 shows: ['helm upgrade']
 ---
 kind: Deployment

@@ -6,5 +6,6 @@ with:
   ready-timeout: 20s
 users: httproute/web
 ends: rolled-back canary-not-ready
+rules: [preset-auto-selected]
 shows: ["Warning: The canary is failing to start: pod web-canary-", CrashLoopBackOff, exit code 1, "**What to do next**"]
 hides: [back-off 40s]

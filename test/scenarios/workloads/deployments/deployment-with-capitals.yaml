@@ -5,3 +5,4 @@ with:
   deployment: Web
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]

@@ -6,6 +6,7 @@ with:
   deployment: payments-reconciliation-service-production-eu-central-one
 users: httproute/payments-reconciliation-service-production-eu-central-one
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -6,6 +6,7 @@ with:
   deployment: web
 users: ingress/web-ingress
 ends: rolled-back metric-failed
+rules: [preset-auto-selected, router-end-of-life]
 ---
 apiVersion: v1
 kind: ConfigMap

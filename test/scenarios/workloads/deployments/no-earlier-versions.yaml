@@ -3,6 +3,7 @@ source: kubernetes.io, clean up policy of a Deployment
 base: [deployment, service, httproute]
 users: httproute/web
 ends: promoted completed
+rules: [revision-history-zero]
 shows: ['command: rollback']
 ---
 kind: Deployment

@@ -10,6 +10,7 @@ with:
   interval: 60s
 users: ingress/web
 ends: planned planned
+rules: [helm-managed, preset-auto-selected, router-end-of-life]
 shows: [NetworkPolicy]
 ---
 apiVersion: v1

@@ -3,6 +3,7 @@ source: https://github.com/VictoriaMetrics/VictoriaMetrics/issues/982
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 shows: [VMPodScrape]
 ---
 apiVersion: operator.victoriametrics.com/v1beta1

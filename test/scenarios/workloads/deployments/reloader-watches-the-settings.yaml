@@ -3,6 +3,7 @@ source: https://github.com/argoproj/argo-helm/pull/1608
 base: [deployment]
 users: ingress/web
 ends: promoted completed
+rules: [router-end-of-life]
 ---
 kind: Deployment
 metadata:

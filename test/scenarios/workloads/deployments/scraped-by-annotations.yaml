@@ -7,6 +7,7 @@ with:
   scrape: auto
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [metrics-no-history, preset-auto-selected]
 ---
 kind: Deployment
 spec:

@@ -4,7 +4,7 @@ base: [deployment, service, ingress]
 with:
   image: app=ghcr.io/acme/web:v2.0.0
 ends: rejected invalid-config
-rules: [image-container-missing]
+rules: [image-container-missing, router-end-of-life]
 shows: [app, api]
 ---
 kind: Deployment

@@ -6,5 +6,6 @@ with:
   interval: 10s
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]
 result: { steps: [{ metrics: [{ name: "http: failures", verdict: pass }, { name: "http: latency", verdict: failed }] }], harm: { canaryFailures: 0 } }
 shows: ["`http: latency`"]

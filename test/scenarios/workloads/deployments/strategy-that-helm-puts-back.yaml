@@ -3,7 +3,7 @@ source: bjw-s-labs/helm-charts (app-template), default values
 base: [deployment-own-registry, service-unnamed-port, httproute]
 users: httproute/web
 ends: rejected unsafe-strategy
-rules: [strategy-recreate]
+rules: [strategy-recreate, helm-managed]
 ---
 kind: Deployment
 metadata:

@@ -6,6 +6,7 @@ with:
   promote-at: last-step
 users: ingress/web
 ends: promoted completed
+rules: [preset-auto-selected, router-end-of-life]
 shows:
   - 75%
 ---

@@ -5,4 +5,5 @@ with:
   github-token: ghp_0123456789abcdefghijklmnopqrstuvwxyz
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 hides: ["ghp_0123456789abcdefghijklmnopqrstuvwxyz"]

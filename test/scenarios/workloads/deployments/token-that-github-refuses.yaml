@@ -7,4 +7,5 @@ with:
   comment: "true"
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 shows: ["token"]

@@ -6,6 +6,7 @@ with:
   deployment: web
 users: ingress/web
 ends: promoted completed
+rules: [helm-managed, preset-auto-selected, router-end-of-life]
 hides: [blog]
 ---
 apiVersion: apps/v1

@@ -6,6 +6,7 @@ with:
   deployment: myapp-prod0
 users: httproute/myapp-prod0
 ends: promoted completed
+rules: [preset-auto-selected]
 hides: ['myapp-prod1']
 ---
 apiVersion: apps/v1

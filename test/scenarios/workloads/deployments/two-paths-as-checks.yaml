@@ -6,4 +6,5 @@ with:
   checks: /metrics?live, /metrics?ready
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 shows: ["/metrics?live", "/metrics?ready"]

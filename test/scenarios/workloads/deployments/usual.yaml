@@ -3,3 +3,4 @@ source: docs/guides/recipes.md
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]

@@ -6,3 +6,4 @@ with:
   weights: '"50"'
 users: httproute/web
 ends: promoted completed
+rules: [interval-short, preset-auto-selected]

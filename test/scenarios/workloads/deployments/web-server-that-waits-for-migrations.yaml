@@ -9,6 +9,7 @@ with:
   deployment: flows-web
 users: ingress/web
 ends: promoted completed
+rules: [helm-managed, image-worker-left-behind, preset-auto-selected, router-end-of-life]
 shows:
 - flows-scheduler
 ---

@@ -7,6 +7,7 @@ with:
   route: nginx/web
 users: ingress/web
 ends: promoted completed
+rules: [helm-managed, image-worker-left-behind, preset-auto-selected, router-end-of-life]
 shows: [web-scheduler, web-adhocworker, web-genericworker, web-scheduledworker]
 ---
 apiVersion: v1

@@ -5,6 +5,6 @@ with:
   deployment: web
   namespace: shpo
 ends: rejected deployment-not-found
-only-rules: [interval-short, metrics-not-configured, namespace-missing]
+rules: [namespace-missing]
 shows: [shpo, '"shop"']
 hides: ["kind: Role", undefined]

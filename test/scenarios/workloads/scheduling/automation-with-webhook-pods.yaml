@@ -5,7 +5,7 @@ with:
   deployment: web
   route: nginx/web
 ends: rejected unsafe-strategy
-rules: [strategy-recreate]
+rules: [strategy-recreate, helm-managed, image-worker-left-behind, router-end-of-life]
 shows: [RollingUpdate, "503"]
 hides: ["allow: Recreate"]
 ---

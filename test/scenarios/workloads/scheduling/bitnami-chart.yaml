@@ -8,6 +8,7 @@ with:
   copy: PodDisruptionBudget, NetworkPolicy
 users: httproute/my-nginx
 ends: promoted completed
+rules: [bypass-load-balancer, helm-managed]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -5,6 +5,7 @@ with:
   copy: PodDisruptionBudget
 users: httproute/web
 ends: promoted completed
+rules: [pdb-blocks-eviction, preset-auto-selected]
 ---
 kind: Deployment
 spec:

@@ -2,6 +2,7 @@ scenario: a budget that selects by a label which only the Deployment has, and no
 source: https://github.com/bitnami/charts/issues/34544
 base: [deployment, service, ingress]
 ends: promoted completed
+rules: [router-end-of-life]
 hides: ['PodDisruptionBudget']
 ---
 kind: Deployment

@@ -7,6 +7,7 @@ with:
   namespace: shop
 users: httproute/shop-web
 ends: promoted completed
+rules: [helm-managed, preset-auto-selected]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -6,6 +6,7 @@ with:
   deployment: web
 users: ingress/web
 ends: promoted completed
+rules: [image-worker-left-behind, preset-auto-selected, router-end-of-life]
 ---
 apiVersion: v1
 kind: ConfigMap

@@ -5,7 +5,7 @@ with:
   deployment: logs-kibana
 users: ingress/logs-kibana
 ends: rejected unsafe-strategy
-rules: [strategy-recreate]
+rules: [strategy-recreate, helm-managed, router-end-of-life]
 shows: [RollingUpdate, "503"]
 hides: ["allow: Recreate"]
 ---

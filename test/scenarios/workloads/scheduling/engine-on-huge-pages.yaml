@@ -5,6 +5,7 @@ with:
   deployment: web
   route: replicas
 ends: promoted completed
+rules: [autoscaler-frozen]
 ---
 apiVersion: scheduling.k8s.io/v1
 kind: PriorityClass

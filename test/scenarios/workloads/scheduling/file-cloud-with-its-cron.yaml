@@ -5,7 +5,7 @@ with:
   deployment: web
   route: nginx/web
 ends: rejected invalid-config
-rules: [image-container-ambiguous, strategy-recreate]
+rules: [image-container-ambiguous, strategy-recreate, helm-managed, router-end-of-life]
 shows: ["cloud=docker.io/library/cloud:34.0.2-fpm", "cloud-cron=docker.io/library/cloud:34.0.2-fpm", Recreate]
 hides: ["cloud-nginx="]
 ---

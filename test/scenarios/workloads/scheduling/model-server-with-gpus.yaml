@@ -5,6 +5,7 @@ with:
   promote-at: last-step
 users: httproute/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 kind: Deployment
 spec:

@@ -6,6 +6,7 @@ with:
   deployment: market-api
 users: httproute/market
 ends: promoted completed
+rules: [pod-anti-affinity, preset-auto-selected]
 shows: ['podAntiAffinity']
 ---
 apiVersion: apps/v1

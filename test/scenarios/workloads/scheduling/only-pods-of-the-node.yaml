@@ -5,6 +5,7 @@ with:
   route: replicas
 users: service/web
 ends: promoted completed
+rules: [replicas-topology]
 shows: [internalTrafficPolicy]
 ---
 kind: Service

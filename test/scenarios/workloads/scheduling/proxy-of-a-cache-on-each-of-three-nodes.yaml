@@ -7,6 +7,7 @@ with:
   weights: "25"
   command: plan
 ends: planned planned
+rules: [helm-managed, pod-anti-affinity]
 shows:
   - node
   - ffinity

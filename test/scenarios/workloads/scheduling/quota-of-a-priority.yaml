@@ -3,6 +3,7 @@ source: kubernetes.io, "Resource Quotas", resource quota per PriorityClass
 base: [deployment, service, httproute]
 users: httproute/web
 ends: promoted completed
+rules: [quota-exceeded]
 ---
 apiVersion: v1
 kind: ResourceQuota

@@ -10,7 +10,7 @@ with:
   allow: Recreate
 users: service/proxy-public
 ends: rejected unsafe-strategy
-rules: [strategy-recreate]
+rules: [strategy-recreate, allow-unused, helm-managed, preset-auto-selected]
 shows: [Recreate]
 ---
 apiVersion: apps/v1

@@ -7,6 +7,7 @@ with:
   weights: 25, 50
 users: service/web-server
 ends: promoted completed
+rules: [pod-anti-affinity]
 ---
 apiVersion: apps/v1
 kind: Deployment

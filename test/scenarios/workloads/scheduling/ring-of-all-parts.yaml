@@ -7,6 +7,7 @@ with:
   namespace: shop
 users: ingress/shop-distributor
 ends: promoted completed
+rules: [bypass-service, helm-managed, preset-auto-selected, router-end-of-life]
 ---
 apiVersion: apps/v1
 kind: Deployment

@@ -6,6 +6,7 @@ with:
   promote-at: last-step
 users: virtualservice/web
 ends: promoted completed
+rules: [preset-auto-selected]
 ---
 kind: Deployment
 spec:

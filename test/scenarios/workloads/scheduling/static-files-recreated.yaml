@@ -2,7 +2,7 @@ scenario: a server of static files with the strategy Recreate is told what lets 
 source: 5stackgg/5stack-example-plugin, k8s/base/deployment.yaml
 base: [deployment, service, ingress]
 ends: rejected unsafe-strategy
-rules: [strategy-recreate]
+rules: [strategy-recreate, image-stable-mutable-tag, router-end-of-life]
 shows: [Recreate, RollingUpdate, "503"]
 hides: ["allow: Recreate"]
 ---

@@ -5,7 +5,7 @@ with:
   deployment: pgadmin4
 users: ingress/pgadmin4
 ends: rejected unsafe-strategy
-rules: [pvc-read-write-once]
+rules: [pvc-read-write-once, helm-managed, image-container-left-behind, router-end-of-life]
 shows: [PersistentVolumeClaim/pgadmin4]
 ---
 apiVersion: apps/v1

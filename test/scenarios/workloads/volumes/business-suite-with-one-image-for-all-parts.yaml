@@ -6,6 +6,7 @@ with:
   deployment: web
 users: httproute/web
 ends: promoted completed
+rules: [helm-managed, image-worker-left-behind, preset-auto-selected]
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim

@@ -5,7 +5,7 @@ with:
   deployment: grafana
 users: ingress/grafana
 ends: rejected unsafe-strategy
-rules: [pvc-read-write-once]
+rules: [pvc-read-write-once, router-end-of-life]
 shows: [PersistentVolumeClaim shop/grafana, ReadWriteMany]
 ---
 apiVersion: apps/v1

@@ -6,6 +6,7 @@ with:
   deployment: web
 users: httproute/web
 ends: rolled-back metric-failed
+rules: [preset-auto-selected]
 hides:
 - ReadWriteOnce
 ---

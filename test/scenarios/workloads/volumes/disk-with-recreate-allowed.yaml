@@ -4,7 +4,7 @@ base: [deployment]
 with:
   allow: Recreate
 ends: rejected unsafe-strategy
-rules: [pvc-read-write-once]
+rules: [pvc-read-write-once, allow-unused, router-end-of-life, strategy-recreate]
 shows: [web-data, ReadWriteOnce]
 ---
 kind: Deployment

@@ -6,6 +6,7 @@ with:
   deployment: forge
 users: ingress/web
 ends: promoted completed
+rules: [bypass-service, helm-managed, image-container-left-behind, preset-auto-selected, router-end-of-life]
 shows:
 - forge-ssh
 - configure

@@ -5,7 +5,7 @@ with:
   deployment: web
   route: nginx/web
 ends: rejected unsafe-strategy
-rules: [pvc-read-write-once, strategy-recreate]
+rules: [pvc-read-write-once, strategy-recreate, helm-managed, router-end-of-life]
 shows: [Recreate, ReadWriteOnce, PersistentVolumeClaim/web]
 ---
 apiVersion: v1

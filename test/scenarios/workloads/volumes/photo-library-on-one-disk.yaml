@@ -4,7 +4,7 @@ with:
   image: ghcr.io/acme/web:2
   deployment: web
 ends: rejected unsafe-strategy
-rules: [pvc-read-write-once]
+rules: [pvc-read-write-once, helm-managed]
 shows: [ReadWriteOnce, library]
 ---
 apiVersion: v1

@@ -5,7 +5,7 @@ with:
   deployment: uptime-kuma
   route: replicas
 ends: rejected unsafe-strategy
-rules: [pvc-read-write-once]
+rules: [pvc-read-write-once, helm-managed]
 shows: [uptime-kuma-pvc, ReadWriteOnce]
 ---
 apiVersion: v1

@@ -4,7 +4,7 @@ with:
   image: registry.example/mattermost:10.2
   deployment: chat
 ends: rejected unsafe-strategy
-rules: [pvc-read-write-once]
+rules: [pvc-read-write-once, helm-managed, router-end-of-life]
 shows: [PersistentVolumeClaim/chat, PersistentVolumeClaim/chat-plugins]
 ---
 apiVersion: v1

@@ -8,7 +8,7 @@ with:
   allow: PersistentVolumeClaim/shop-assets
 users: ingress/shop-web
 ends: rejected unsafe-strategy
-rules: [pvc-read-write-once]
+rules: [pvc-read-write-once, helm-managed, preset-auto-selected, router-end-of-life]
 shows: [shop-system]
 ---
 apiVersion: v1
