@@ -28,6 +28,7 @@ describe('an authentication policy on the route', () => {
         shop.cluster.apply([buildSecurityPolicy({ targetRefs: [buildRouteRef('checkout')] })]);
         const rejected = await shop.release(inputs);
         expectRejected(shop, rejected, 'policy-mismatch');
+        expectFinding(rejected, 'preview-route-policy', 'error');
         const [, name = ''] = /Attach it to HTTPRoute (\S+) too/.exec(rejected.stdout) ?? [];
         shop.cluster.apply([buildSecurityPolicy({ targetRefs: [buildRouteRef('checkout'), buildRouteRef(name)] })]);
         const run = await shop.release(inputs);
@@ -59,7 +60,9 @@ describe('an authentication policy on the route', () => {
       const answer = { kind: 'status', code: 403, reason: 'Forbidden', message: 'no' } as const;
       shop.cluster.faults.push({ matches: ({ resource }) => resource === 'securitypolicies', answer });
 
-      expectRejected(shop, await shop.release(PREVIEW_INPUTS), 'policy-mismatch');
+      const rejected = await shop.release(PREVIEW_INPUTS);
+      expectRejected(shop, rejected, 'policy-mismatch');
+      expectFinding(rejected, 'preview-policies-unlisted', 'error');
       expect(
         (await shop.release({ ...PREVIEW_INPUTS, command: 'plan', allow: 'unread-policies' })).outputs['status'],
       ).toBe('planned');

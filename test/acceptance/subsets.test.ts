@@ -114,26 +114,26 @@ describe('one of two Istio subsets behind a Service', () => {
       'a destination has no subset',
       [[buildSubsetDestination('v1')], [buildSubsetDestination(null)]],
       {},
-      '`subset: v1`',
+      ['[istio-shared-service]', '`subset: v1`'],
     ],
     [
       'the route knows no subsets',
       [[buildSubsetDestination('v1')]],
       { route: 'httproute/checkout' },
-      'Deployment other',
+      ['Deployment other'],
     ],
     [
       'a preview would take the requests of the other',
       [[buildSubsetDestination('v1')], [buildSubsetDestination('v2')]],
       { preview: 'header x-try=1' },
-      'subset v2',
+      ['[istio-shared-service]', 'subset v2'],
     ],
-  ])('rejects a Service shared by two Deployments if %s', (_, routes, inputs, text) =>
+  ])('rejects a Service shared by two Deployments if %s', (_, routes, inputs, texts) =>
     inShopWithSubsets(routes, async (shop) => {
       const run = await shop.release({ ...INPUTS, ...inputs });
 
       expectRejected(shop, run, 'ambiguous-service');
-      expect(run.stdout).toContain(text);
+      for (const text of texts) expect(run.stdout).toContain(text);
     })(),
   );
 });

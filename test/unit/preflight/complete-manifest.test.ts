@@ -131,6 +131,9 @@ describe('first release of a Deployment that does not exist', () => {
   test('rejects a first release if admission denies its pods', async () => {
     const { found: result } = await runFirstReleaseCheck(true);
 
-    expect(result).toMatchObject({ kind: 'rejected', findings: [{ code: 'forbidden', message: 'exceeded quota' }] });
+    expect(result).toMatchObject({
+      kind: 'rejected',
+      findings: [{ rule: 'api-forbidden', code: 'forbidden', message: 'exceeded quota' }],
+    });
   });
 });

@@ -351,6 +351,7 @@ describe('unsupported routers', () => {
 
     expect((await runChooseRoute(split, named)).chosen).toMatchObject({ ok: true, value: { router: { name: 'smi' } } });
     expect((await runChooseRoute({ ...split, absent: [] }, named)).problem).toMatchObject({
+      rule: 'route-mesh-unsupported',
       code: 'route-unsupported',
       where: 'TrafficSplit shop/checkout',
       message: stringContainingInOrder('oldsplits.old.example', UNSUPPORTED_ROUTER.why),

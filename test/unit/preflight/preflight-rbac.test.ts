@@ -108,6 +108,8 @@ test("lists the router's new objects in the plan, and rejects the release if one
   const taken = await runPreflightWithRbac(null, null, true);
 
   expect(result.kind === 'ready' ? result.plan.target.made : []).toMatchObject([{ name: 'checkout-canary' }]);
-  expect(listErrorFindings(taken)).toMatchObject([{ code: 'object-exists', where: 'Split shop/checkout-canary' }]);
+  expect(listErrorFindings(taken)).toMatchObject([
+    { rule: 'route-object-exists', code: 'object-exists', where: 'Split shop/checkout-canary' },
+  ]);
   expect(taken.cluster.writes.filter(({ dryRun }) => !dryRun)).toEqual([]);
 });

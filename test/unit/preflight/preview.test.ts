@@ -55,7 +55,7 @@ describe('pre-flight checks for `preview`', () => {
   test("requires `allow: counted-preview` if the canary's pods serve the preview", () => {
     const { target, findings } = checkPreviewOrMirror('nginx', { preview: { cohort: preview, own: previewPod } });
 
-    expect(findings).toMatchObject([{ severity: 'error', allow: 'counted-preview' }]);
+    expect(findings).toMatchObject([{ rule: 'preview-counted', severity: 'error', allow: 'counted-preview' }]);
     expect(target.preview).toEqual({ cohort: preview, own: null });
   });
 });
@@ -66,6 +66,9 @@ describe('pre-flight checks for `mirror`', () => {
       target: { mirrors: true },
       findings: [{ severity: 'error', allow: 'repeated-requests' }],
     });
-    expect(checkPreviewOrMirror('traefik', {}, 2000).findings[0]?.advice).toMatch(/: `gateway-api`, `istio`\.$/);
+    expect(checkPreviewOrMirror('traefik', {}, 2000).findings[0]).toMatchObject({
+      rule: 'mirror-unsupported',
+      advice: expect.stringMatching(/: `gateway-api`, `istio`\.$/),
+    });
   });
 });

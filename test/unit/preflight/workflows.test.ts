@@ -53,7 +53,9 @@ describe('planning a check workflow', () => {
     const result = await validateCheckWorkflows({ spec: buildSmokeTestSpec(), workflows: unreachableGitHub });
 
     expect(result.planned).toHaveLength(1);
-    expect(result.findings).toMatchObject([{ severity: 'warning', message: expect.stringContaining('ECONNREFUSED') }]);
+    expect(result.findings).toMatchObject([
+      { rule: 'workflow-unchecked', severity: 'warning', message: expect.stringContaining('ECONNREFUSED') },
+    ]);
   });
 
   test("gives hints about a check workflow's inputs and `run-name` only in `plan`", async () => {
@@ -62,6 +64,7 @@ describe('planning a check workflow', () => {
     });
     const { findings } = await validateCheckWorkflows({ spec: buildSmokeTestSpec('plan'), workflows });
 
+    expect(findings).toMatchObject([{ rule: 'workflow-no-inputs' }, { rule: 'workflow-run-name' }]);
     expect(findings.map(({ advice }) => advice)).toEqual([
       expect.stringContaining('rollout, namespace, deployment, service, weight, preview'),
       expect.stringContaining('`run-name`'),

@@ -182,8 +182,8 @@ describe('other settings that F5 NGINX treats differently for splits than for an
   ])('rejects only location-snippets that depend on the request path: %s', (text, count) => {
     const routes = [{ path: '/pay', 'location-snippets': text, action: buildPassAction('main') }];
 
-    expect(runCheck(routes).map(({ allow }) => allow)).toEqual(
-      Array.from({ length: count }, () => 'location-snippets'),
+    expect(runCheck(routes)).toMatchObject(
+      Array.from({ length: count }, () => ({ rule: 'f5-location-snippets', allow: 'location-snippets' })),
     );
   });
 
@@ -193,6 +193,7 @@ describe('other settings that F5 NGINX treats differently for splits than for an
 
     expect(others).toEqual([]);
     expect(warning).toMatchObject({
+      rule: 'f5-trailing-slash',
       severity: 'warning',
       advice: expect.stringContaining(redirectRoute.action.redirect.url),
     });

@@ -255,7 +255,11 @@ describe("weight verification by the VirtualServer's status", () => {
       );
 
     expect(runCheck({ state: 'Warning', reason: 'AddedOrUpdatedWithWarning', message: 'no policy' })).toEqual([
-      expect.objectContaining({ severity: 'warning', message: expect.stringContaining('no policy') }),
+      expect.objectContaining({
+        rule: 'f5-controller-warning',
+        severity: 'warning',
+        message: expect.stringContaining('no policy'),
+      }),
     ]);
     expect(runCheck({ state: 'Warning', reason: 'NoVirtualServerFound' })).toEqual([
       expect.objectContaining({ severity: 'error', code: 'route-not-accepted' }),

@@ -179,6 +179,7 @@ describe('matching Gloo destinations to the stable Service', () => {
       rolloutTarget,
     ).filter(({ severity }) => severity === 'error');
 
+    expect(findings).toMatchObject([{ rule: 'gloo-upstream-name' }]);
     expect(findings.map(({ message, advice }) => `${message} ${advice}`)).toEqual([
       expect.stringMatching(/Service c+-canary .*truncated.*`kube: /),
     ]);

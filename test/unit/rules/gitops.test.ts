@@ -182,7 +182,7 @@ describe('a user-owned canary Deployment that a GitOps tool manages', () => {
     const tracking = { labels: { 'argocd.argoproj.io/instance': 'shop' } };
 
     expect(checkCanaryOwner(tracking, { pair })).toMatchObject([
-      { severity: 'error', where: 'Deployment shop/checkout-canary', allow: 'drift' },
+      { rule: 'gitops-owns-canary', severity: 'error', where: 'Deployment shop/checkout-canary', allow: 'drift' },
     ]);
     expect(checkCanaryOwner(HELM_CLI_METADATA, { pair })).toEqual([]);
     expect(checkCanaryOwner(tracking)).toEqual([]);
@@ -332,7 +332,11 @@ describe('a HorizontalPodAutoscaler that the rollout holds and a GitOps tool man
   test('warns about an HPA that Argo CD manages, and suggests ignoring minReplicas', () => {
     const [finding] = checkAutoscalerOwner({ labels: { 'argocd.argoproj.io/instance': 'shop' } });
 
-    expect(finding).toMatchObject({ severity: 'warning', where: 'HorizontalPodAutoscaler shop/checkout' });
+    expect(finding).toMatchObject({
+      rule: 'gitops-owns-autoscaler',
+      severity: 'warning',
+      where: 'HorizontalPodAutoscaler shop/checkout',
+    });
     expect(parse(finding?.advice ?? '')).toMatchObject({
       spec: { ignoreDifferences: [{ group: 'autoscaling', jsonPointers: ['/spec/minReplicas'] }] },
     });

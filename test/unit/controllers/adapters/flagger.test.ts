@@ -132,7 +132,7 @@ describe('Flagger', () => {
     const findings = flaggerController.obstacles(
       buildFlaggerSnapshot('Succeeded', { spec: { provider: 'istio', analysis } }),
     );
-    expect(findings.map(({ severity }) => severity)).toEqual(severities);
+    expect(findings).toMatchObject(severities.map((severity) => ({ rule: 'flagger-never-finishes', severity })));
   });
 
   test('ignores an Event of an earlier release as the failure reason', () =>

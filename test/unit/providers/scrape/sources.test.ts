@@ -123,7 +123,7 @@ describe('combineMetricsProviders', () => {
       { verb: 'sample', metrics: ['mesh/stable', 'p99/stable', 'mesh/canary'] },
     ]);
     expect(check).toMatchObject({ scrapeIntervalMs: 15_000, counterIntervalMs: 1_000, paceMs: 1_000 });
-    expect(check.findings).toMatchObject([{ severity: 'warning', where: 'metric "mesh"' }]);
+    expect(check.findings).toMatchObject([{ rule: 'scrape-fallback', severity: 'warning', where: 'metric "mesh"' }]);
   });
 
   test('reports one error for each provider if none has the metric', async () => {

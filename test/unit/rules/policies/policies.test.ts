@@ -410,7 +410,9 @@ describe('a Cilium or Calico network policy', () => {
   });
 
   test('warns about a Calico selector that it cannot parse', () => {
-    expect(runPolicyChecks([buildCalicoPolicy('app ~ /checkout/')])).toMatchObject([{ severity: 'warning' }]);
+    expect(runPolicyChecks([buildCalicoPolicy('app ~ /checkout/')])).toMatchObject([
+      { rule: 'calico-selector-unknown', severity: 'warning' },
+    ]);
   });
 
   test.each<[string, boolean | null]>([

@@ -49,7 +49,7 @@ test('warns about a second Service with a scrape annotation unless it is copied 
   ];
 
   expect(runMonitorsCheck(PODS_MATCHER, objects, [])).toMatchObject([
-    { severity: 'warning', where: 'Service shop/checkout-metrics' },
+    { rule: 'monitor-second-service', severity: 'warning', where: 'Service shop/checkout-metrics' },
   ]);
   expect(runMonitorsCheck(PODS_MATCHER, objects)).toEqual([]);
 });

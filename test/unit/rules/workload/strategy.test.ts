@@ -7,7 +7,7 @@ import { strategyCheck } from '../../../../src/rules/workload/strategy.ts';
 import { buildTestSpec } from '../../../fakes/spec.ts';
 import { buildThreeStepPlan, POD_SPLIT_CAPABILITIES } from '../../rollout/plan.ts';
 import { buildHealthyDeployment, buildRuleMatcher } from '../../workloads/deployment/world.ts';
-import { type ClusterCheckSetup, runClusterCheck, summarizeFindings } from '../run-cluster-check.ts';
+import { type ClusterCheckSetup, runClusterCheck } from '../run-cluster-check.ts';
 
 const runStrategyCheck = (stable: ReturnType<typeof buildHealthyDeployment>, setup: ClusterCheckSetup = {}) =>
   runClusterCheck(strategyCheck, { stable, spec: { readyTimeoutMs: 60_000 }, ...setup });
@@ -104,8 +104,8 @@ describe('the time that pods have to become available', () => {
 });
 
 test('warns about `revisionHistoryLimit: 0`, because a rollback needs an earlier revision', () => {
-  expect(summarizeFindings(runStrategyCheck(buildDeploymentWithSpec({ revisionHistoryLimit: 0 })))).toEqual([
-    'warning unsafe-strategy',
+  expect(runStrategyCheck(buildDeploymentWithSpec({ revisionHistoryLimit: 0 }))).toMatchObject([
+    { rule: 'revision-history-zero', severity: 'warning', code: 'unsafe-strategy' },
   ]);
   expect(runStrategyCheck(buildDeploymentWithSpec({ revisionHistoryLimit: 1 }))).toEqual([]);
 });

@@ -27,9 +27,11 @@ describe("stable's volumes", () => {
   });
 
   test('rejects a ReadWriteOncePod claim, and offers no `allow`', () => {
-    expect(runVolumesCheck(buildDeploymentMounting('data'), buildPvc('data', ['ReadWriteOncePod']))).toEqual([
-      'error unsafe-strategy',
-    ]);
+    const others = [buildPvc('data', ['ReadWriteOncePod'])];
+    const findings = runClusterCheck(volumesCheck, { stable: buildDeploymentMounting('data'), others });
+
+    expect(findings).toMatchObject([{ rule: 'pvc-read-write-once-pod', severity: 'error', code: 'unsafe-strategy' }]);
+    expect(findings[0]).not.toHaveProperty('allow');
   });
 
   test('accepts ReadWriteMany and ReadOnlyMany claims, and claims that stable does not mount', () => {

@@ -303,7 +303,10 @@ describe('the copy of a metrics Service', () => {
     const leftover = buildMetricsService({ name: 'checkout-metrics-canary', labels }, INTERNAL_SPEC);
 
     expect(resolveWorkloadFromObjects([...STABLE_OBJECTS, leftover]).findings).toMatchObject([
-      { advice: expect.stringContaining('`kubectl -n shop delete service checkout-metrics-canary`') },
+      {
+        rule: 'labels-inseparable',
+        advice: expect.stringContaining('`kubectl -n shop delete service checkout-metrics-canary`'),
+      },
     ]);
   });
 

@@ -74,7 +74,9 @@ describe("the user's own canary Deployment", () => {
     });
 
     expect(target?.canaryService).toBe('checkout-canary-rollout');
-    expect(findings).toMatchObject([{ severity: 'warning', where: 'Service shop/checkout-canary' }]);
+    expect(findings).toMatchObject([
+      { rule: 'pair-direct-service', severity: 'warning', where: 'Service shop/checkout-canary' },
+    ]);
   });
 
   test('lists pods without a selector if the two Deployments share no label', () => {
@@ -92,7 +94,7 @@ describe("the user's own canary Deployment", () => {
     });
 
     expect(others).toEqual([]);
-    expect(warning).toMatchObject({ severity: 'warning' });
+    expect(warning).toMatchObject({ rule: 'pair-template-differs', severity: 'warning' });
     expect(warning?.message).toContain('template.spec.containers[app].env');
     expect(warning?.message).not.toContain('secret');
     expect(warning?.message).not.toContain('.image');
@@ -142,7 +144,7 @@ describe('an unusable canary Deployment', () => {
 
   test('rejects a canary Deployment that is stable itself', () => {
     expect(listPairFindings([STABLE, STABLE_SERVICE], { canaryDeployment: 'checkout' })).toMatchObject([
-      { severity: 'error', code: 'invalid-config' },
+      { rule: 'pair-is-stable', severity: 'error', code: 'invalid-config' },
     ]);
   });
 
@@ -209,6 +211,7 @@ describe('an unusable canary Deployment', () => {
 
     expect(listPairFindings([STABLE, idle, SHARED_SERVICE])).toMatchObject([
       {
+        rule: 'pair-service-shared',
         severity: 'error',
         code: 'ambiguous-service',
         where: 'Service shop/checkout',
@@ -228,7 +231,7 @@ describe('an unusable canary Deployment', () => {
 
   test("rejects a replica split whose Service does not select the canary Deployment's pods", () => {
     expect(listPairFindings([STABLE, PAIR, STABLE_SERVICE], replicaSplit)).toMatchObject([
-      { severity: 'error', code: 'ambiguous-service', where: 'Service shop/checkout' },
+      { rule: 'pair-service-mismatch', severity: 'error', code: 'ambiguous-service', where: 'Service shop/checkout' },
     ]);
   });
 
@@ -240,7 +243,12 @@ describe('an unusable canary Deployment', () => {
     });
 
     expect(listPairFindings([STABLE, alreadyUpdated, SHARED_SERVICE], replicaSplit)).toMatchObject([
-      { severity: 'error', code: 'canary-not-ready', advice: expect.stringContaining('--replicas=0') },
+      {
+        rule: 'pair-already-released',
+        severity: 'error',
+        code: 'canary-not-ready',
+        advice: expect.stringContaining('--replicas=0'),
+      },
     ]);
   });
 

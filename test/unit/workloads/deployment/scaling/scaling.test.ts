@@ -126,7 +126,7 @@ describe('a HorizontalPodAutoscaler on stable', () => {
   test('rejects several autoscalers on stable, and names them all', () => {
     const findings = listFindings([buildHpa(), buildHpa({}, {}, 'second'), buildScaledObject()]);
 
-    expect(findings).toMatchObject([{ severity: 'error', code: 'autoscaler' }]);
+    expect(findings).toMatchObject([{ rule: 'autoscaler-multiple', severity: 'error', code: 'autoscaler' }]);
     expect(findings[0]?.message).toContain(
       'HorizontalPodAutoscaler shop/scaler, HorizontalPodAutoscaler shop/second, ScaledObject shop/k',
     );
