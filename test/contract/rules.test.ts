@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { CATALOGS_BY_HEADING } from '../../scripts/rules.ts';
 import { listRepositoryFiles, readRepositoryFile, stripSourceComments } from '../../scripts/sources.ts';
 import { RULE_CATALOG } from '../../src/findings/catalog/index.ts';
+import { listScenarioFiles, loadConfigTable, loadScenario } from '../scenarios/load.ts';
 
 const ruleIds = Object.values(CATALOGS_BY_HEADING).flatMap(Object.keys);
 
@@ -16,4 +17,14 @@ test('every pre-flight rule id is used in src/', () => {
   const code = sources.map((file) => stripSourceComments(readRepositoryFile(file))).join('\n');
 
   expect(ruleIds.filter((id) => !code.includes(`'${id}'`))).toEqual([]);
+});
+
+// An id in a comment or a golden file does not count. The `rules` of a scenario do, because they must be reported.
+test('every rule id is named in a test or a scenario', () => {
+  const testFiles = listRepositoryFiles('test/**/*.test.ts', 'test/conformance/*.ts');
+  const code = testFiles.map((file) => stripSourceComments(readRepositoryFile(file))).join('\n');
+  const scenarios = [...listScenarioFiles().map(loadScenario), ...loadConfigTable()];
+  const namedIds = new Set([...(code.match(/[\w-]+/g) ?? []), ...scenarios.flatMap(({ rules }) => rules)]);
+
+  expect(ruleIds.filter((id) => !namedIds.has(id))).toEqual([]);
 });

@@ -1,0 +1,21 @@
+import { expect, test } from 'vitest';
+import type { Workflows } from '../../../src/ports/workflows.ts';
+import { validateCheckWorkflows } from '../../../src/preflight/workflows.ts';
+import { buildTestSpec } from '../../fakes/spec.ts';
+
+test('rejects a check workflow if GitHub is unreachable and the branch to run it on is unknown', async () => {
+  const workflows: Workflows = {
+    find: async () => ({ kind: 'unknown', why: 'GitHub was not reached (ECONNREFUSED)', ref: null }),
+    lack: async () => null,
+    needsRunName: false,
+    start: async () => ({ kind: 'cancelled' }),
+    poll: async () => ({ kind: 'cancelled' }),
+    cancel: async () => ({ kind: 'cancelled' }),
+  };
+  const spec = buildTestSpec({ workflows: [{ file: 'smoke-test.yml', withinMs: 600_000, at: 'weights' }] });
+
+  expect(await validateCheckWorkflows({ spec, workflows })).toMatchObject({
+    planned: [],
+    findings: [{ rule: 'workflow-ref-unknown', severity: 'error', message: expect.stringContaining('ECONNREFUSED') }],
+  });
+});
