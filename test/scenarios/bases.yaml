@@ -1,4 +1,5 @@
-# What a scenario can name in `base`: inputs of the step, and at most one object of a kind.
+# The entries that a scenario can list in `base`. Each has step inputs, an object, or both.
+# A scenario may use at most one base object of each kind.
 deployment:
   with: { image: "ghcr.io/acme/web:2", deployment: web }
   object:

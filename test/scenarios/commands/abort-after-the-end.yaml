@@ -1,4 +1,4 @@
-scenario: an abort when no rollout is open touches nothing, and names the way back
+scenario: "`command: abort` with no rollout in progress is rejected, and the error suggests `rollback`"
 source: https://github.com/argoproj/argo-rollouts/issues/1292
 with:
   command: abort

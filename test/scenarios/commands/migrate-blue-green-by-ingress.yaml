@@ -1,4 +1,4 @@
-scenario: a workflow of k8s-deploy with blue-green by an Ingress and a wait before the switch is translated
+scenario: "`command: migrate` converts a k8s-deploy workflow with Ingress blue-green and `version-switch-buffer`"
 source: Azure/k8s-deploy, README.md
 base: [deployment, service, ingress]
 with:

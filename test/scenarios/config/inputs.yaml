@@ -1,5 +1,5 @@
 analysis-of-flagger-in-the-file:
-  scenario: the step and the greatest weight of Flagger in the config file are told the key that they are here
+  scenario: Flagger's `stepWeight` and `maxWeight` in the config file are rejected, and the error suggests `weights`
   source: https://github.com/fluxcd/flagger/issues/997
   with:
     prometheus: "{{store}}"
@@ -13,7 +13,7 @@ analysis-of-flagger-in-the-file:
   rules: [invalid-config-key]
   shows: [stepWeight, maxWeight, "`weights: "]
 analysis-template-as-job:
-  scenario: an AnalysisTemplate with a Job in it, named as the Job of a check, is refused with its kind
+  scenario: an Argo Rollouts AnalysisTemplate as the `job` of a check is rejected, and the error names its kind
   source: https://github.com/argoproj/argo-rollouts/issues/774
   with:
     prometheus: "{{store}}"
@@ -45,7 +45,7 @@ analysis-template-as-job:
   rules: [invalid-check]
   shows: [k8s/smoke.yaml, AnalysisTemplate]
 arn-of-a-repository:
-  scenario: the ARN of a repository of ECR in place of its address is refused
+  scenario: an ECR repository ARN as `image` is rejected
   source: https://github.com/slalom/dataops-infra/pull/96
   with:
     prometheus: "{{store}}"
@@ -55,14 +55,14 @@ arn-of-a-repository:
   rules: [invalid-image]
   shows: [image]
 array-of-weights:
-  scenario: the word that GitHub makes of a list is no weight, and is told what makes one of it
+  scenario: "`weights: Array`, which is how GitHub renders a list, is rejected, and the error suggests `toJSON`"
   source: https://docs.github.com/actions/reference/workflows-and-actions/expressions
   with:
     weights: Array
   rules: [invalid-type]
   shows: [toJSON]
 branch-as-namespace:
-  scenario: a branch with a slash is no namespace, and is refused with what a name may have
+  scenario: a branch name with a slash as `namespace` is rejected, and the error lists the valid characters
   source: https://github.com/chainflip-io/chainflip-backend/issues/403
   with:
     prometheus: "{{store}}"
@@ -70,7 +70,7 @@ branch-as-namespace:
   rules: [invalid-name]
   shows: [namespace, release/next]
 buffer-in-bare-minutes:
-  scenario: the minutes of a switch buffer, given without a unit, are refused with how to write minutes
+  scenario: "`keep-stable: 15` without a unit is rejected, and the error suggests `15m`"
   source: https://github.com/Azure/k8s-deploy/pull/47
   with:
     strategy: blue-green
@@ -78,7 +78,7 @@ buffer-in-bare-minutes:
   rules: [invalid-duration]
   shows: [keep-stable, 15m]
 canary-percentage:
-  scenario: an input for the share, however it is called, is told the one that it is here
+  scenario: the unknown input `canary-percentage` is rejected, and the error suggests `weights`
   source: https://github.com/imran-siddique/agent-sre
   with:
     canary-percentage: '10'
@@ -95,28 +95,28 @@ canary-percentage:
   rules: [unknown-input]
   shows: ["`weights`"]
 checkbox-for-the-mode:
-  scenario: a ticked checkbox for a dry run is told the word that asks for one
+  scenario: "`mode: true` from a ticked checkbox is rejected, and the error suggests `dry-run`"
   source: https://github.com/jdx/aube/pull/586
   with:
     mode: "true"
   rules: [unknown-value]
   shows: [dry-run]
 checkbox-in-place-of-a-command:
-  scenario: a checkbox that is not ticked gives the word false, and is told what can stand there
+  scenario: "`command: false` from an unticked checkbox is rejected, and the error lists the commands"
   source: https://github.com/actions/runner/issues/1483
   with:
     command: "false"
   rules: [unknown-value]
   shows: [plan]
 cluster-by-its-arn:
-  scenario: the name of a cluster as AWS has it is refused with what a name has
+  scenario: an EKS cluster ARN as `cluster-name` is rejected, and the error lists the valid characters
   source: https://docs.aws.amazon.com/cli/latest/reference/eks/update-kubeconfig.html
   with:
     cluster-name: arn:aws:eks:eu-west-1:123456789012:cluster/prod
   rules: [invalid-input]
   shows: [cluster-name]
 cohort-by-id-pattern:
-  scenario: a pattern for the IDs of chosen users is refused, because as an exact value it would choose nobody
+  scenario: a regular expression for user IDs in `match` is rejected, because header values are matched exactly
   source: https://github.com/fluxcd/flagger/issues/901
   with:
     prometheus: "{{store}}"
@@ -129,7 +129,7 @@ cohort-by-id-pattern:
   rules: [invalid-traffic-match]
   shows: [match]
 cohort-two-header-values:
-  scenario: two values of one header for chosen users are refused, and neither is dropped in silence
+  scenario: two values for one header in `match` are rejected instead of one being dropped silently
   source: https://github.com/argoproj-labs/rollouts-plugin-trafficrouter-gatewayapi/issues/215
   with:
     prometheus: "{{store}}"
@@ -142,13 +142,13 @@ cohort-two-header-values:
   rules: [invalid-traffic-match]
   shows: [match]
 config-without-a-checkout:
-  scenario: a config file that is not there is missed with the step that brings it
+  scenario: a missing config file is rejected, with a hint to check out the repository first
   source: https://github.com/actions/checkout
   with:
     config: .github/canary.prod.yml
   rules: [invalid-config-file]
 curl-as-a-check:
-  scenario: the curl of a smoke test is told the path that it is here
+  scenario: a curl command in `checks` is rejected, and the error suggests its path alone
   source: https://github.com/fluxcd/flagger/issues/247
   with:
     checks: curl -sf http://web-canary.shop/healthz
@@ -156,14 +156,14 @@ curl-as-a-check:
   shows: ["`/healthz`"]
   hides: [/curl]
 deployment-config:
-  scenario: a DeploymentConfig of OpenShift is no Deployment
+  scenario: an OpenShift DeploymentConfig as `deployment` is rejected as an unsupported kind
   source: https://github.com/kubernetes/kompose/issues/264
   with:
     deployment: dc/web
   rules: [unsupported-workload-kind]
   shows: [DeploymentConfig]
 deployment-with-an-underscore:
-  scenario: the name of a project with an underscore, as the Deployment, is told the name that it can have
+  scenario: a Deployment name with an underscore is rejected, and the error lists the valid characters
   source: https://github.com/erickgnavar/k8s-update-deployment-image (README.md)
   with:
     prometheus: "{{store}}"
@@ -173,7 +173,7 @@ deployment-with-an-underscore:
   rules: [invalid-name]
   shows: [shop_web, deployment]
 deployments-in-braces:
-  scenario: two Deployments in the braces of a shell are no name
+  scenario: shell brace expansion in `deployment`, such as `{web,api}`, is rejected as an invalid name
   source: https://github.com/kubernetes/kubectl/issues/554
   with:
     prometheus: "{{store}}"
@@ -183,7 +183,7 @@ deployments-in-braces:
   rules: [invalid-name]
   shows: ["{web,api}"]
 duration-of-a-step:
-  scenario: a step with a duration is told the key that it is here
+  scenario: a step with the key `duration` is rejected, and the error suggests `interval`
   source: https://github.com/argoproj/argo-rollouts/issues/1713
   with:
     prometheus: "{{store}}"
@@ -197,7 +197,7 @@ duration-of-a-step:
   rules: [invalid-steps]
   shows: [duration, "`interval`"]
 five-then-hundred-by-pods:
-  scenario: the steps 5 and 100 of a Rollout without a router, where 100 means the promotion
+  scenario: "a weight of 100, copied from an Argo Rollout, is rejected with `route: replicas`"
   source: https://github.com/argoproj/argo-rollouts/issues/1966
   with:
     prometheus: "{{store}}"
@@ -210,7 +210,7 @@ five-then-hundred-by-pods:
   rules: [invalid-steps]
   shows: [weights, "100"]
 inputs-of-k8s-deploy:
-  scenario: the names that inputs have in Azure/k8s-deploy are refused with those that they have here
+  scenario: the Azure/k8s-deploy inputs `images` and `manifests` are rejected, and the errors suggest the right names
   source: https://github.com/Azure/k8s-deploy/issues/30
   with:
     image: ""
@@ -229,7 +229,7 @@ inputs-of-k8s-deploy:
   rules: [missing-input, unknown-input]
   shows: ["`images`", "`manifests`"]
 insecure-store:
-  scenario: a wish to leave certificates unchecked is told how to check them
+  scenario: the unknown input `insecure` is rejected, and the error suggests `prometheus-ca`
   source: https://github.com/argoproj/argo-rollouts/issues/2913
   with:
     metrics: |
@@ -249,14 +249,14 @@ insecure-store:
   rules: [unknown-input]
   shows: [prometheus-ca]
 kind-of-the-route-typo:
-  scenario: a typo in the kind of the route names the one that is near
+  scenario: a typo in the route kind is rejected, and the error suggests the closest kind
   source: docs/routers/README.md
   with:
     route: htttproute/web
   rules: [invalid-route]
   shows: ["`httproute`"]
 kube-config-base64-input:
-  scenario: the input in which another action takes the kubeconfig is told its name here, and is not shown
+  scenario: the input `kube-config-base64` is rejected without printing its value, and the error suggests `kubeconfig`
   source: https://github.com/Vasio-NL/custom-k8s-deploy-action (README.md)
   with:
     kube-config-base64: "YXBpVmVyc2lvbjogdjEKa2luZDogQ29uZmlnCg=="
@@ -274,7 +274,7 @@ kube-config-base64-input:
   shows: ["`kubeconfig`"]
   hides: [YXBpVmVyc2lvbjog]
 kubeconfig-in-the-config-input:
-  scenario: a kubeconfig in config, where a kubectl action takes it, is told its input and is not shown
+  scenario: a kubeconfig passed as `config` is rejected without being printed, and the error suggests `kubeconfig`
   source: steebchen/kubectl, README.md
   with:
     prometheus: "{{store}}"
@@ -287,14 +287,14 @@ kubeconfig-in-the-config-input:
   shows: [kubeconfig]
   hides: [YXBpVmVyc2lvbjogdjEKa2luZDogQ29uZmlnCmNs, cGxveQogIHVzZXI6CiAgICB0b2tlbjogbWFkZS11, made-up-token-0123456789]
 lower-case-by-the-shell:
-  scenario: a repository that the shell was to put in lower case is refused as a variable, and not split at its commas
+  scenario: "`${GITHUB_REPOSITORY,,}` in `image` is rejected as a shell variable, and is not split at its commas"
   source: https://github.com/ASFHyP3/hyp3-autorift/pull/60
   with:
     prometheus: "{{store}}"
     image: ghcr.io/${GITHUB_REPOSITORY,,}:0.4.2
   rules: [invalid-image]
 match-as-istio-writes-it:
-  scenario: a match in the form of Istio is refused with the line that it is here
+  scenario: "`match` in Istio's YAML syntax is rejected, and the error shows the one-line syntax"
   source: https://github.com/fluxcd/flagger/issues/517
   with:
     image: registry.example/web:2
@@ -306,7 +306,7 @@ match-as-istio-writes-it:
   rules: [invalid-traffic-match]
   shows: [match, x-group]
 mirror-switched-on:
-  scenario: a mirror that is switched on with true is told that it takes a share
+  scenario: "`mirror: true` is rejected, and the error asks for a percentage"
   source: https://github.com/fluxcd/flagger/issues/487
   with:
     image: registry.example/web:2
@@ -316,7 +316,7 @@ mirror-switched-on:
   rules: [invalid-mirror]
   shows: [mirror, "%"]
 namespace-with-its-flag:
-  scenario: a namespace that still has the flag of kubectl before it is refused with its name
+  scenario: "`namespace: -n shop`, which includes the kubectl flag, is rejected as an invalid name"
   source: https://github.com/gravitee-io/gravitee-kubernetes-operator/pull/361
   with:
     prometheus: "{{store}}"
@@ -326,7 +326,7 @@ namespace-with-its-flag:
   rules: [invalid-name]
   shows: [namespace, shop]
 pattern-for-a-cohort:
-  scenario: a regular expression for the header of chosen users would choose nobody, and is refused
+  scenario: a regular expression as the header value in `match` is rejected, because it would match no user
   source: https://github.com/fluxcd/flagger/pull/546
   with:
     prometheus: "{{store}}"
@@ -339,7 +339,7 @@ pattern-for-a-cohort:
   rules: [invalid-traffic-match]
   shows: [match]
 pause-in-a-step:
-  scenario: a step with the pause of Argo Rollouts is told the key that holds a weight
+  scenario: a step with the Argo Rollouts key `pause` is rejected, and the error suggests `interval`
   source: https://github.com/argoproj/argo-rollouts/issues/163
   with:
     weights: ""
@@ -350,7 +350,7 @@ pause-in-a-step:
   rules: [invalid-steps]
   shows: [interval]
 percentage-of-k8s-deploy:
-  scenario: inputs of Azure/k8s-deploy are refused with those that take their place
+  scenario: the Azure/k8s-deploy input `percentage` is rejected, and the error suggests `weights`
   source: https://github.com/Azure/k8s-deploy/issues/101
   with:
     strategy: canary
@@ -368,7 +368,7 @@ percentage-of-k8s-deploy:
   rules: [unknown-input]
   shows: ["`percentage`", "`weights`"]
 private-cluster-of-aks:
-  scenario: the inputs by which k8s-deploy reaches a private cluster are refused with what the runner needs here
+  scenario: k8s-deploy's private cluster inputs are rejected, with a hint that the runner must reach the API server
   source: https://github.com/Azure/k8s-deploy/issues/322
   with:
     prometheus: "{{store}}"
@@ -388,7 +388,7 @@ private-cluster-of-aks:
   rules: [unknown-input]
   shows: [private-cluster, API server]
 reject-as-a-command:
-  scenario: the reject of k8s-deploy is told the command that it is here
+  scenario: k8s-deploy's `reject` as `command` is rejected, and the error suggests `abort`
   source: Azure/k8s-deploy, README.md
   with:
     image: ""
@@ -397,42 +397,42 @@ reject-as-a-command:
   rules: [unknown-value]
   shows: [abort]
 rollback-with-an-image:
-  scenario: a rollback to a certain image is refused with the command that releases it
+  scenario: "`command: rollback` with an `image` is rejected, and the error suggests `run`"
   source: .github/workflows/manual-release.yml
   with:
     command: rollback
   rules: [conflicting-inputs]
   shows: ["`image`"]
 route-method-as-the-strategy:
-  scenario: the route method of k8s-deploy in place of a strategy is told the strategies
+  scenario: k8s-deploy's route method `ingress` as `strategy` is rejected, and the error lists the strategies
   source: https://github.com/Azure/k8s-deploy/issues/60
   with:
     strategy: ingress
   rules: [unknown-value]
   shows: [blue-green]
 route-without-kind:
-  scenario: a route without its kind is refused with how to write it
+  scenario: a `route` without a kind is rejected, and the error suggests `httproute/web`
   source: https://github.com/argoproj-labs/rollouts-plugin-trafficrouter-gatewayapi/issues/33
   with:
     route: web
   rules: [invalid-route]
   shows: [httproute/web]
 seconds-without-a-unit:
-  scenario: a deadline in seconds, as a Deployment has it, is refused with its unit
+  scenario: "`ready-timeout: 60` without a unit is rejected, and the error suggests `60s`"
   source: https://github.com/fluxcd/flagger/issues/1247
   with:
     ready-timeout: 60
   rules: [invalid-duration]
   shows: [60s]
 shell-variables:
-  scenario: variables of a shell in an input are refused with how a workflow writes them
+  scenario: shell variables in `image` are rejected, and the error suggests a workflow expression
   source: https://github.com/Azure/k8s-deploy/issues/322
   with:
     image: $ACR_URL/web:${GITHUB_SHA}
   rules: [invalid-image]
   shows: ["${{"]
 stateful-set-by-its-kind:
-  scenario: a StatefulSet that is named with its kind is told that Deployments are released
+  scenario: "`deployment: statefulset/cache` is rejected, because only Deployments can be rolled out"
   source: https://github.com/nytimes/drone-gke/pull/125
   with:
     prometheus: "{{store}}"
@@ -442,7 +442,7 @@ stateful-set-by-its-kind:
   rules: [unsupported-workload-kind]
   shows: [StatefulSet, Deployment]
 step-seconds-without-unit:
-  scenario: steps whose times are bare seconds, as a Rollout has them, are told the unit
+  scenario: step intervals in bare seconds, as in an Argo Rollout, are rejected, and the error suggests a unit
   source: https://github.com/argoproj-labs/rollouts-plugin-trafficrouter-gatewayapi/pull/31
   with:
     prometheus: "{{store}}"
@@ -459,7 +459,7 @@ step-seconds-without-unit:
   rules: [invalid-type]
   shows: [interval, 10s]
 step-that-scales-the-canary:
-  scenario: a step that gives the canary a number of pods is told the keys of a step
+  scenario: a step with the key `replicas` is rejected, and the error lists the valid keys
   source: https://github.com/argoproj/argo-rollouts/issues/4424
   with:
     prometheus: "{{store}}"
@@ -472,7 +472,7 @@ step-that-scales-the-canary:
   rules: [invalid-steps]
   shows: ["`replicas`", "`approval`"]
 steps-of-argo:
-  scenario: the steps of a Rollout are refused with this action's keys
+  scenario: steps in Argo Rollouts syntax are rejected, and the errors suggest `weight` and `interval`
   source: https://github.com/deployah-dev/deployah/issues/34
   with:
     prometheus: "{{store}}"
@@ -487,7 +487,7 @@ steps-of-argo:
   rules: [invalid-steps, invalid-type]
   shows: ["`weight`", "`interval`"]
 team-as-approver:
-  scenario: a team cannot approve, and its members can
+  scenario: a GitHub team in `approvers` is rejected, and the error suggests listing its members
   source: https://github.com/trstringer/manual-approval/issues/101
   with:
     prometheus: "{{store}}"
@@ -499,7 +499,7 @@ team-as-approver:
       - preset: auto
   rules: [invalid-input, invalid-steps]
 three-pauses-at-one-weight:
-  scenario: three pauses at one weight are refused with the one step that they make
+  scenario: three steps with the same weight are rejected, and the error suggests one longer step
   source: https://github.com/argoproj/argo-rollouts/issues/3015
   with:
     prometheus: "{{store}}"
@@ -514,7 +514,7 @@ three-pauses-at-one-weight:
   rules: [invalid-steps]
   shows: ["{ weight: 20, interval: 2m10s }"]
 timeout-of-kubectl:
-  scenario: the five minutes of kubectl rollout status are too few for the usual steps
+  scenario: "`timeout: 5m` is rejected as too short for the default steps, and the error suggests `ready-timeout`"
   source: kubectl rollout status --timeout
   with:
     timeout: 5m
@@ -523,7 +523,7 @@ timeout-of-kubectl:
   rules: [conflicting-inputs]
   shows: [ready-timeout]
 token-of-github-and-a-container:
-  scenario: the inputs of an action that records deployments are told their names here
+  scenario: the unknown inputs `token` and `container` are rejected with suggestions, and the token is not printed
   source: the README of a public action called Deploy to Kubernetes, whose token is that of GitHub
   with:
     prometheus: "{{store}}"
@@ -543,7 +543,7 @@ token-of-github-and-a-container:
   shows: [github-token, container]
   hides: [ghs_0123456789]
 two-deployments:
-  scenario: two Deployments in one step are refused with how to release both
+  scenario: two names in `deployment` are rejected, and the error suggests one job per Deployment
   source: https://github.com/Azure/k8s-deploy/issues/315
   with:
     prometheus: "{{store}}"
@@ -553,7 +553,7 @@ two-deployments:
       backend
   rules: [invalid-name]
 weight-zero-for-tests:
-  scenario: a first step without traffic, for tests, is refused with the inputs that test before the first user
+  scenario: a first weight of 0 is rejected, and the error suggests `checks` or `preview` for testing
   source: https://github.com/argoproj/argo-rollouts/issues/556
   with:
     prometheus: "{{store}}"
@@ -561,7 +561,7 @@ weight-zero-for-tests:
   rules: [invalid-steps]
   shows: [checks, preview]
 weights-longer-than-the-time:
-  scenario: weights that take longer than the whole may are refused with both times
+  scenario: steps that take longer than `timeout` are rejected, and the error shows both durations
   source: https://docs.flagger.app/usage/how-it-works
   with:
     weights: 5, 20, 50

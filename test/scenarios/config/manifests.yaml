@@ -1,5 +1,5 @@
 affinity-as-a-text:
-  scenario: a manifest whose affinity is a text, as the values of a chart have it, is refused with that field
+  scenario: a manifest whose `affinity` is a string, as in some Helm values, is rejected
   source: https://github.com/codecentric/helm-charts/pull/469
   with:
     prometheus: "{{store}}"
@@ -28,7 +28,7 @@ affinity-as-a-text:
   rules: [invalid-manifest]
   shows: [affinity, k8s/web.yaml]
 annotations-beside-the-metadata:
-  scenario: a manifest whose annotations stand beside the metadata of the pods is refused with where they belong
+  scenario: "`annotations` outside the pod template's `metadata` is rejected, and the error shows where it belongs"
   source: https://github.com/helm/helm/issues/4233
   with:
     image: ""
@@ -54,7 +54,7 @@ annotations-beside-the-metadata:
   rules: [invalid-manifest]
   shows: [annotations, metadata]
 baked-for-the-default-namespace:
-  scenario: a chart that was baked without a namespace is refused with both namespaces
+  scenario: a chart rendered for the `default` namespace is rejected in another one, and the error names both
   source: https://github.com/microsoft/azure-pipelines-tasks/issues/10780
   with:
     prometheus: "{{store}}"
@@ -88,7 +88,7 @@ baked-for-the-default-namespace:
   rules: [manifest-deployment-not-found]
   shows: [default, shop]
 blue-green-with-no-buffer:
-  scenario: blue-green with the three files and the buffer of 0 of k8s-deploy is told what will do for each
+  scenario: "k8s-deploy's three manifest files and `keep-stable: 0` are rejected, and each error suggests a valid fix"
   source: https://github.com/Azure/k8s-deploy/issues/143
   with:
     deployment: ""
@@ -147,7 +147,7 @@ blue-green-with-no-buffer:
   shows: ["`1s`"]
   hides: ["`0s`"]
 chart-as-a-manifest:
-  scenario: the Chart.yaml of a chart is refused with the command that renders it
+  scenario: a Chart.yaml as `manifest` is rejected, and the error suggests `helm template`
   source: https://github.com/helm/helm/blob/main/pkg/chartutil/create.go
   with:
     image: ""
@@ -157,7 +157,7 @@ chart-as-a-manifest:
   rules: [invalid-yaml]
   shows: [helm template]
 chart-folder-after-helm-upgrade:
-  scenario: the folder of a chart, as helm upgrade was given it, is told to be rendered first
+  scenario: a Helm chart directory as `manifest` is rejected, and the error suggests `helm template`
   source: https://github.com/koslib/helm-eks-action/issues/41
   with:
     manifest: ./helm/api-gateway
@@ -178,7 +178,7 @@ chart-folder-after-helm-upgrade:
   rules: [invalid-manifest]
   shows: [helm template]
 compose-as-a-manifest:
-  scenario: a docker-compose.yml is refused with the program that makes a manifest of it
+  scenario: a docker-compose.yml as `manifest` is rejected, and the error suggests kompose
   source: https://github.com/Azure/k8s-bake/issues/17
   with:
     image: ""
@@ -188,7 +188,7 @@ compose-as-a-manifest:
   rules: [invalid-yaml]
   shows: [kompose]
 containers-as-a-map:
-  scenario: containers without their dash are told that a list is expected
+  scenario: "`containers` written as a map instead of a list is rejected"
   source: https://github.com/Greenstand/treetracker-admin-api/pull/566
   with:
     prometheus: "{{store}}"
@@ -214,7 +214,7 @@ containers-as-a-map:
   rules: [invalid-manifest]
   shows: [containers]
 dash-glued-to-the-name:
-  scenario: a container whose dash has no space behind it is refused with its line
+  scenario: a container entry with no space after its dash is rejected as invalid YAML
   source: https://github.com/coreos/container-linux-update-operator/issues/189
   with:
     image: ""
@@ -240,7 +240,7 @@ dash-glued-to-the-name:
   rules: [invalid-yaml]
   shows: [k8s/web.yaml]
 dashes-glued-to-the-next-object:
-  scenario: dashes that a template has glued to the next object are refused with their line
+  scenario: a manifest with text on the same line as `---` is rejected as invalid YAML
   source: https://github.com/fluxcd/helm-controller/issues/1423
   with:
     image: ""
@@ -270,7 +270,7 @@ dashes-glued-to-the-next-object:
   rules: [invalid-yaml]
   shows: ["---"]
 dry-run-of-helm:
-  scenario: what helm upgrade --dry-run prints is refused with the command that prints a manifest
+  scenario: the output of `helm upgrade --dry-run` as `manifest` is rejected, and the error suggests `helm template`
   source: https://github.com/helm/helm/issues/1537
   with:
     image: ""
@@ -309,7 +309,7 @@ dry-run-of-helm:
   rules: [invalid-yaml]
   shows: [helm template]
 files-joined-without-dashes:
-  scenario: a Service and a Deployment that cat has joined are told the dashes between them
+  scenario: a Service and a Deployment concatenated without a separator are rejected, and the error suggests `---`
   source: https://github.com/istio/operator/pull/68
   with:
     image: ""
@@ -339,7 +339,7 @@ files-joined-without-dashes:
   rules: [invalid-yaml]
   shows: ["---"]
 folder-of-alerts:
-  scenario: a folder with nothing but alerts is told that there is no Deployment in it
+  scenario: a `manifest` directory with only alerting rules is rejected, because it contains no Deployment
   source: https://github.com/Azure/k8s-deploy/issues/210
   with:
     image: ""
@@ -359,7 +359,7 @@ folder-of-alerts:
       spec: { groups: [{ name: monitoring, rules: [{ alert: Lag, expr: lag > 100 }] }] }
   rules: [invalid-manifest]
 folder-of-manifests:
-  scenario: a folder of manifests is refused with how to make one of them
+  scenario: a directory as `manifest` is rejected, and the error suggests one file or `kustomize build`
   source: https://github.com/Azure/k8s-deploy/issues/173
   with:
     image: ""
@@ -370,7 +370,7 @@ folder-of-manifests:
       kind: Deployment
   rules: [invalid-manifest]
 fragment-of-jkube:
-  scenario: a fragment for JKube, which has only a spec, is refused as no whole Deployment
+  scenario: a JKube fragment that has only a `spec` is rejected as an incomplete object
   source: https://github.com/eclipse-jkube/jkube/issues/450
   with:
     prometheus: "{{store}}"
@@ -388,7 +388,7 @@ fragment-of-jkube:
   rules: [invalid-yaml]
   shows: [kind]
 helm-warning-in-the-bundle:
-  scenario: a warning of Helm on the first line of a baked manifest is refused with the file
+  scenario: a rendered manifest that starts with a Helm warning is rejected, and the error names the file
   source: https://github.com/Azure/actions/issues/48
   with:
     prometheus: "{{store}}"
@@ -434,7 +434,7 @@ helm-warning-in-the-bundle:
   rules: [invalid-yaml]
   shows: [k8s/app.yaml]
 image-tells-which-deployment:
-  scenario: of two Deployments in a manifest, none is taken unasked, and both are named
+  scenario: a manifest with two Deployments is rejected without the input `deployment`, and the error lists both
   source: https://github.com/Azure/k8s-deploy/issues/3
   with:
     deployment: ""
@@ -485,7 +485,7 @@ image-tells-which-deployment:
   rules: [missing-input]
   shows: [vote-front, deployment]
 image-that-kustomize-did-not-set:
-  scenario: the capitals of a starter workflow, which kustomize edit has not replaced in the image, are refused
+  scenario: the starter workflow's `PROJECT_ID/IMAGE:TAG`, which Kustomize did not replace, is rejected
   source: google-github-actions/setup-gcloud, example-workflows/gke/deployment.yml
   with:
     image: ""
@@ -524,7 +524,7 @@ image-that-kustomize-did-not-set:
   rules: [invalid-manifest]
   shows: [PROJECT_ID]
 init-container-without-an-image:
-  scenario: an init container without an image is refused by its name
+  scenario: an init container without an image is rejected, and the error names the container
   source: https://github.com/databus23/helm-diff/pull/417
   with:
     image: ""
@@ -553,7 +553,7 @@ init-container-without-an-image:
   rules: [invalid-manifest]
   shows: [image, prepare]
 kustomization-as-manifest:
-  scenario: a kustomization is refused with the command that makes a manifest of it
+  scenario: a kustomization.yaml as `manifest` is rejected, and the error suggests `kustomize build`
   source: https://github.com/microsoft/azure-pipelines-tasks/issues/13173
   with:
     manifest: k8s/kustomization.yaml
@@ -569,7 +569,7 @@ kustomization-as-manifest:
   rules: [invalid-yaml]
   shows: [kustomize build]
 labels-past-the-selector:
-  scenario: a manifest whose pods do not have the label of its selector is refused with that label
+  scenario: a manifest whose pod labels do not match its selector is rejected, and the error names the label
   source: https://github.com/kubernetes-for-developers/kfd-flask/pull/6
   with:
     image: ""
@@ -594,7 +594,7 @@ labels-past-the-selector:
   rules: [invalid-manifest]
   shows: [selector, app]
 licence-header-in-a-chart:
-  scenario: a licence header that has swallowed the apiVersion of a ServiceAccount is refused with that object
+  scenario: a ServiceAccount whose `apiVersion` ended up in a licence comment is rejected, and the error names its kind
   source: https://github.com/Azure/k8s-bake/issues/117
   with:
     prometheus: "{{store}}"
@@ -635,7 +635,7 @@ licence-header-in-a-chart:
   rules: [invalid-yaml]
   shows: ["`ServiceAccount`", "`apiVersion`"]
 manifest-by-its-address:
-  scenario: the address of a manifest is refused, because a file is needed
+  scenario: a URL as `manifest` is rejected, because a file path is required
   source: https://github.com/Azure/k8s-deploy/pull/251
   with:
     prometheus: "{{store}}"
@@ -647,7 +647,7 @@ manifest-by-its-address:
   rules: [invalid-manifest]
   shows: [manifest]
 manifest-of-a-cronjob:
-  scenario: a manifest with only a CronJob is refused with its kind
+  scenario: a manifest with only a CronJob is rejected, and the error names that kind
   source: https://github.com/Azure/k8s-deploy/issues/243
   with:
     deployment: ""
@@ -676,7 +676,7 @@ manifest-of-a-cronjob:
   rules: [missing-input]
   shows: [CronJob]
 manifest-of-a-removed-api:
-  scenario: a manifest of apps/v1beta1 without a selector is refused with the version to write
+  scenario: an `apps/v1beta1` Deployment without a selector is rejected, and the error suggests `apps/v1`
   source: do-community/example-doctl-action, config/deployment.yml
   with:
     prometheus: "{{store}}"
@@ -719,7 +719,7 @@ manifest-of-a-removed-api:
   rules: [invalid-manifest]
   shows: [apps/v1]
 manifest-that-came-out-empty:
-  scenario: a manifest that came out empty is refused, and the image is not released without it
+  scenario: an empty manifest is rejected instead of releasing `image` alone
   source: https://github.com/Azure/k8s-deploy/issues/33
   with:
     prometheus: "{{store}}"
@@ -733,7 +733,7 @@ manifest-that-came-out-empty:
   rules: [manifest-deployment-not-found]
   shows: [k8s/app.yaml]
 manifest-that-says-default:
-  scenario: a manifest that says default, for a Deployment of another namespace, is told which line to change
+  scenario: "a manifest with `namespace: default` is rejected when the release targets another namespace"
   source: hasura/graphql-engine, install-manifests/kubernetes/deployment.yaml
   with:
     image: ""
@@ -762,7 +762,7 @@ manifest-that-says-default:
   rules: [manifest-deployment-not-found]
   shows: [default, namespace]
 manifest-with-a-prefix:
-  scenario: a manifest whose Deployment got a prefix names that one
+  scenario: a manifest whose Deployment has a name prefix is rejected, and the error shows the prefixed name
   source: https://github.com/kubernetes-sigs/kustomize/blob/master/api/types/kustomization.go
   with:
     image: ""
@@ -772,7 +772,7 @@ manifest-with-a-prefix:
   rules: [manifest-deployment-not-found]
   shows: [prod-web]
 manifest-with-the-other-ending:
-  scenario: a manifest that ends in yml where yaml was typed is refused with the file that there is
+  scenario: a manifest path with `.yaml` instead of `.yml` is rejected, and the error suggests the existing file
   source: https://github.com/Azure/k8s-deploy/issues/307
   with:
     prometheus: "{{store}}"
@@ -798,7 +798,7 @@ manifest-with-the-other-ending:
   rules: [invalid-manifest]
   shows: [k8s/web.yml]
 manifests-by-a-pattern:
-  scenario: a pattern for manifests is refused with how to make one of them
+  scenario: a glob as `manifest` is rejected, and the error suggests combining the files
   source: https://github.com/Azure/k8s-deploy/issues/322
   with:
     image: ""
@@ -808,7 +808,7 @@ manifests-by-a-pattern:
     k8s/service.yaml: "apiVersion: v1\nkind: Service\nmetadata: {name: web}\n"
   rules: [invalid-manifest]
 markers-of-a-merge:
-  scenario: a manifest with the markers of a merge in it is refused with the cause
+  scenario: a manifest with merge conflict markers is rejected
   source: https://github.com/openobserve/openobserve-helm-chart/pull/213
   with:
     image: ""
@@ -839,7 +839,7 @@ markers-of-a-merge:
   rules: [invalid-yaml]
   shows: [web.yaml]
 number-in-an-environment:
-  scenario: a number in the environment of a manifest is refused with the quotes that it needs
+  scenario: an unquoted number as an env value in a manifest is rejected, and the error suggests quotes
   source: https://kubernetes.io/docs/tasks/inject-data-application/define-environment-variable-container/
   with:
     image: ""
@@ -849,7 +849,7 @@ number-in-an-environment:
   rules: [invalid-manifest]
   shows: [PORT]
 overlay-patch-as-manifest:
-  scenario: the patch of an overlay, which only has a name and a number of pods, is refused as no whole Deployment
+  scenario: a Kustomize patch with only a name and `replicas` is rejected as an incomplete Deployment
   source: kubernetes-sigs/kustomize, examples/helloWorld/README.md
   with:
     prometheus: "{{store}}"
@@ -870,7 +870,7 @@ overlay-patch-as-manifest:
   rules: [invalid-manifest]
   shows: [rendered.yaml]
 page-of-github-in-place-of-the-file:
-  scenario: the page that shows a manifest, downloaded in its place, is called a page
+  scenario: a GitHub HTML page downloaded instead of the raw manifest is rejected as HTML
   source: https://github.com/cri-o/cri-o/issues/5285
   with:
     prometheus: "{{store}}"
@@ -894,7 +894,7 @@ page-of-github-in-place-of-the-file:
   rules: [invalid-yaml]
   shows: [HTML]
 patch-that-added-a-container:
-  scenario: a container without an image, which a patch under another name has added, is refused
+  scenario: a container without an image, added by a patch with the wrong container name, is rejected
   source: https://github.com/kubernetes-sigs/kustomize/issues/5118
   with:
     prometheus: "{{store}}"
@@ -930,7 +930,7 @@ patch-that-added-a-container:
   rules: [invalid-manifest]
   shows: [storefront]
 port-that-a-script-did-not-fill:
-  scenario: a port that is still the variable of a script is refused as a placeholder
+  scenario: a `containerPort` that is still the placeholder `${PORT}` is rejected
   source: https://github.com/inclusionAI/Avernet/pull/1558
   with:
     prometheus: "{{store}}"
@@ -961,7 +961,7 @@ port-that-a-script-did-not-fill:
   rules: [invalid-manifest]
   shows: ["${PORT}"]
 port-under-a-wrong-key:
-  scenario: a manifest whose port has a key that Kubernetes does not know is refused with the right one
+  scenario: a container port with an unknown key is rejected, and the error suggests `containerPort`
   source: https://github.com/localstack/helm-charts/issues/18
   with:
     image: ""
@@ -986,7 +986,7 @@ port-under-a-wrong-key:
   rules: [invalid-manifest]
   shows: [containerPort]
 registry-name-that-came-out-empty:
-  scenario: an image whose variable before `.azurecr.io` is empty is refused
+  scenario: an image with an empty registry name before `.azurecr.io` is rejected
   source: https://github.com/Azure/k8s-deploy/issues/245
   with:
     prometheus: "{{store}}"
@@ -1021,7 +1021,7 @@ registry-name-that-came-out-empty:
   rules: [invalid-image]
   shows: [".azurecr.io/web:41"]
 resources-written-twice:
-  scenario: a container with resources twice, once empty, is told the line
+  scenario: a container with a duplicate `resources` key is rejected, and the error gives the line number
   source: spring-petclinic/spring-petclinic-cloud, k8s/api-gateway-deployment.yaml
   with:
     deployment: ""
@@ -1051,7 +1051,7 @@ resources-written-twice:
   rules: [invalid-yaml]
   shows: ["api-gateway.yaml:17"]
 scrape-port-without-quotes:
-  scenario: annotations of the pods that are a number and a truth are refused with their quotes
+  scenario: pod annotations with an unquoted number and boolean are rejected, and the errors suggest quotes
   source: https://github.com/aws/eks-pod-identity-agent/pull/23
   with:
     image: ""
@@ -1087,7 +1087,7 @@ scrape-port-without-quotes:
   rules: [invalid-manifest]
   shows: [prometheus.io/port, prometheus.io/scrape, quot]
 several-manifests:
-  scenario: two manifests are refused with how to make one of them
+  scenario: two paths in `manifest` are rejected, and the error suggests combining the files
   source: https://github.com/Azure/k8s-deploy/issues/315
   with:
     image: ""
@@ -1097,7 +1097,7 @@ several-manifests:
       manifests/service.yaml
   rules: [invalid-manifest]
 spaces-from-bake-overrides:
-  scenario: an image with the spaces that overrides of k8s-bake leave in it is refused
+  scenario: a manifest image that contains a space, left by k8s-bake overrides, is rejected
   source: https://github.com/Azure/k8s-bake/issues/81
   with:
     image: ""
@@ -1130,7 +1130,7 @@ spaces-from-bake-overrides:
   rules: [invalid-manifest]
   shows: [k8s/app.yaml, image]
 stars-in-place-of-the-image:
-  scenario: stars in place of the image, which YAML takes for an alias, are refused with their line
+  scenario: a manifest image of asterisks, which YAML reads as an alias, is rejected with the line number
   source: https://github.com/Azure/k8s-deploy/issues/148
   with:
     prometheus: "{{store}}"
@@ -1162,8 +1162,7 @@ stars-in-place-of-the-image:
   rules: [invalid-yaml]
   shows: [k8s/web.yaml, "17"]
 stateful-app-whose-database-is-the-deployment:
-  scenario: a file whose app is a StatefulSet and whose only Deployment is the database does not give the database the image
-    of the app
+  scenario: a manifest whose app is a StatefulSet is rejected instead of giving its image to the database Deployment
   source: https://github.com/keycloak/keycloak-quickstarts/blob/HEAD/kubernetes/keycloak.yaml
   with:
     deployment: ""
@@ -1225,7 +1224,7 @@ stateful-app-whose-database-is-the-deployment:
   rules: [missing-input]
   shows: [StatefulSet]
 stateful-set-through-sed:
-  scenario: a file in which the API is a StatefulSet is refused by that word, and shows no value of it
+  scenario: a manifest whose app is a StatefulSet is rejected, and the error names the kind but prints no values
   source: choose-your-own-story/story-api, k8s/install.sh
   with:
     image: ""
@@ -1284,7 +1283,7 @@ stateful-set-through-sed:
   shows: [StatefulSet]
   hides: [made-up-9921]
 strategy-basic-kept:
-  scenario: the strategy basic of k8s-deploy is refused with those that there are
+  scenario: "k8s-deploy's `strategy: basic` is rejected, and the error lists the valid strategies"
   source: https://github.com/Azure/k8s-deploy/issues/447
   with:
     prometheus: "{{store}}"
@@ -1319,7 +1318,7 @@ strategy-basic-kept:
   rules: [unknown-value]
   shows: [strategy, canary]
 tag-with-exponent:
-  scenario: a commit of digits that Helm has printed with an exponent is refused with that tag
+  scenario: a numeric commit tag that Helm rendered in scientific notation is rejected, and the error shows the tag
   source: https://github.com/helm/helm/issues/5768
   with:
     image: ""
@@ -1372,7 +1371,7 @@ tag-with-exponent:
   rules: [invalid-manifest]
   shows: ["7.1340926e+07"]
 template-of-a-chart:
-  scenario: a template of a chart is refused with the command that renders it
+  scenario: an unrendered Helm template as `manifest` is rejected, and the error suggests `helm template`
   source: https://github.com/helm/helm/blob/main/pkg/chartutil/create.go
   with:
     image: ""
@@ -1382,7 +1381,7 @@ template-of-a-chart:
   rules: [invalid-yaml]
   shows: [helm template]
 token-between-hashes:
-  scenario: a tag that a step for tokens has not replaced is refused as a placeholder
+  scenario: a manifest image with the unreplaced token `#{IMAGE_TAG}#` is rejected as a placeholder
   source: https://github.com/cschleiden/replace-tokens/issues/32
   with:
     image: ""
@@ -1414,7 +1413,7 @@ token-between-hashes:
                     containerPort: 8080
   rules: [invalid-manifest]
 values-as-manifest:
-  scenario: the values of a chart are refused with the command that makes a manifest of them
+  scenario: a Helm values file as `manifest` is rejected, and the error suggests `helm template`
   source: https://github.com/Azure/azure-dev/issues/3499
   with:
     manifest: chart/values.yaml
@@ -1429,14 +1428,14 @@ values-as-manifest:
   rules: [invalid-yaml]
   shows: [helm template]
 variable-in-a-path:
-  scenario: a variable within the path of a manifest is told how a workflow writes it
+  scenario: a shell variable in the `manifest` path is rejected, and the error suggests a workflow expression
   source: https://github.com/Azure/k8s-deploy/issues/278
   with:
     manifest: k8s/$STAGE/web.yaml
   rules: [invalid-manifest]
   shows: ["${{ env.STAGE }}"]
 variable-without-its-dash:
-  scenario: a variable without its dash, which would replace the one before it, is refused
+  scenario: an env entry without its dash, which would overwrite the previous entry, is rejected
   source: https://github.com/kubernetes-retired/dashboard/issues/1603
   with:
     image: ""
@@ -1474,7 +1473,7 @@ variable-without-its-dash:
   rules: [invalid-yaml]
   shows: ["`- `"]
 variables-in-the-manifest:
-  scenario: a manifest whose variables nobody has filled in is refused with the program that does it
+  scenario: a manifest with unsubstituted variables is rejected, and the error suggests `envsubst`
   source: https://github.com/devth/helm-docker/pull/34
   with:
     manifest: deployment.tpl.yaml
@@ -1492,7 +1491,7 @@ variables-in-the-manifest:
   rules: [manifest-deployment-not-found]
   shows: [envsubst]
 version-of-a-job-not-needed:
-  scenario: an image that ends at its colon, because needs lacks the job that makes the version, is refused
+  scenario: an image with an empty tag, because `needs` omits the job that outputs the version, is rejected
   source: https://github.com/Azure/k8s-deploy/issues/284
   with:
     prometheus: "{{store}}"

@@ -1,5 +1,5 @@
 alerting-rule-as-metric:
-  scenario: an alerting rule in the list of metrics is told the keys that it has here
+  scenario: a Prometheus alerting rule in `metrics` is rejected, and the error suggests `query` and `max`
   source: https://github.com/bitnami/charts/issues/9028
   with:
     prometheus: "{{store}}"
@@ -15,7 +15,7 @@ alerting-rule-as-metric:
   shows: [query, max]
   hides: ["`external`"]
 both-versions-read-the-same:
-  scenario: counters that are the same for both versions are refused
+  scenario: counters that select the same series for canary and stable are rejected, and the error suggests `{{pods}}`
   source: https://github.com/juspay/hyperswitch-helm/pull/308
   with:
     prometheus: "{{store}}"
@@ -28,7 +28,7 @@ both-versions-read-the-same:
   rules: [metric-compares-with-itself, query-same-for-both-versions]
   shows: ["{{pods}}"]
 builtin-of-flagger:
-  scenario: Flagger's own success rate, named without a query, is told the preset
+  scenario: "Flagger's built-in `request-success-rate` without a query is rejected, and the error suggests `preset: auto`"
   source: https://github.com/fluxcd/flagger/issues/247
   with:
     metrics: |
@@ -38,7 +38,7 @@ builtin-of-flagger:
   rules: [invalid-metric]
   shows: ["preset: auto"]
 flag-of-mimirtool-as-a-header:
-  scenario: the flag by which mimirtool takes a token is told how a header is written, and the token is not shown
+  scenario: mimirtool's `--auth-token` flag in `prometheus-headers` is rejected without printing the token
   source: https://github.com/grafana/mimir/pull/9587
   with:
     metrics: |
@@ -49,7 +49,7 @@ flag-of-mimirtool-as-a-header:
   shows: ["Name: value"]
   hides: [reader-4711-abc]
 folded-metrics:
-  scenario: a list that a > has folded into one line is refused with the sign that it needs
+  scenario: a `metrics` list folded into one line by `>` is rejected, and the error suggests `|`
   source: https://github.com/WordPress/openverse/pull/3702
   with:
     prometheus: "{{store}}"
@@ -60,7 +60,7 @@ folded-metrics:
   rules: [invalid-yaml]
   shows: ["`|`"]
 job-with-a-slash-of-the-collector:
-  scenario: counts by the job that a collector makes of namespace and service are the same for both versions, and refused
+  scenario: counters selected by an OpenTelemetry `job` label that both versions share are rejected
   source: https://github.com/grafana/mcp-grafana/issues/681
   with:
     prometheus: "{{store}}"
@@ -72,7 +72,7 @@ job-with-a-slash-of-the-collector:
   rules: [metric-compares-with-itself, query-normalised, query-same-for-both-versions]
   shows: ["{{pods}}"]
 limit-of-a-preset:
-  scenario: a limit beside a preset is told the key that it has there
+  scenario: "`max` on a preset is rejected, and the error suggests `ceiling` or `bound`"
   source: https://github.com/fluxcd/flagger/blob/main/docs/gitbook/usage/metrics.md
   with:
     metrics: |
@@ -81,7 +81,7 @@ limit-of-a-preset:
     prometheus: '{{store}}'
   rules: [invalid-metric, invalid-type]
 limit-of-nothing:
-  scenario: a metric with a name and a limit, and nothing to ask, is told that it needs a query
+  scenario: a metric with a name and `max` but no query is rejected, and the error asks for a query
   source: https://github.com/fluxcd/flagger/issues/1754
   with:
     prometheus: "{{store}}"
@@ -92,7 +92,7 @@ limit-of-nothing:
   rules: [invalid-metric]
   shows: [query]
 metric-name-with-dots:
-  scenario: a name with the dots of OpenTelemetry is refused with how PromQL writes it
+  scenario: a metric name with OpenTelemetry's dots is rejected, and the error shows the quoted PromQL form
   source: https://github.com/prometheus-community/helm-charts/issues/5787
   with:
     prometheus: "{{store}}"
@@ -103,7 +103,7 @@ metric-name-with-dots:
   rules: [invalid-metric]
   shows: ['{"http.server.request.duration_seconds_count"']
 metric-with-a-limit-and-no-query:
-  scenario: a metric of an unknown name that has only a limit is refused, and never passes
+  scenario: a metric with an unknown name and only `min` is rejected instead of always passing
   source: https://github.com/fluxcd/flagger/issues/892
   with:
     prometheus: "{{store}}"
@@ -114,7 +114,7 @@ metric-with-a-limit-and-no-query:
   rules: [invalid-metric]
   shows: [query]
 nginx-counters-by-ingress:
-  scenario: a share of errors by the name of the Ingress counts both versions together, and is refused
+  scenario: ingress-nginx counters selected only by Ingress name are rejected, because they count both versions together
   source: https://github.com/kubernetes/ingress-nginx/issues/7976
   with:
     prometheus: "{{store}}"
@@ -127,7 +127,7 @@ nginx-counters-by-ingress:
   rules: [metric-compares-with-itself, query-same-for-both-versions]
   shows: [errors]
 no-metrics-on-purpose:
-  scenario: an empty list of metrics releases nothing unjudged, and is told how to ask for that
+  scenario: "`metrics: []` is rejected, and the error explains how to release without metrics"
   source: https://github.com/fluxcd/flagger/issues/1098
   with:
     prometheus: "{{store}}"
@@ -135,7 +135,7 @@ no-metrics-on-purpose:
   rules: [invalid-type]
   shows: ["`metrics`"]
 objective-of-pyrra-as-counters:
-  scenario: the two selectors of an objective, by the label service, are refused with the placeholder
+  scenario: Pyrra SLO selectors that match by `service` are rejected, and the error suggests `{{pods}}`
   source: https://github.com/pyrra-dev/pyrra/issues/663
   with:
     prometheus: "{{store}}"
@@ -148,7 +148,7 @@ objective-of-pyrra-as-counters:
   rules: [metric-compares-with-itself, query-same-for-both-versions]
   shows: ["{{pods}}"]
 one-histogram-for-both-versions:
-  scenario: a histogram that is the same for both versions, and alone judges, is refused with the placeholder
+  scenario: a histogram that is the only metric and covers both versions is rejected, and the error suggests `{{pods}}`
   source: docs/metrics/prometheus.md, with the selector of a dashboard
   with:
     prometheus: "{{store}}"
@@ -159,7 +159,7 @@ one-histogram-for-both-versions:
   rules: [metric-compares-with-itself, query-same-for-both-versions]
   shows: ["{{pods}}"]
 query-alone:
-  scenario: a query alone, as a script has it in a variable, is told the metric that belongs round it
+  scenario: a bare PromQL query as `metrics` is rejected, and the error shows a list entry with `query`
   source: workflows with a canary that is started by hand
   with:
     metrics: sum(rate(http_requests_total{pod=~"{{pods}}",status=~"5.."}[5m])) / sum(rate(http_requests_total{pod=~"{{pods}}"}[5m]))
@@ -167,7 +167,7 @@ query-alone:
   rules: [invalid-type]
   shows: ["query:"]
 selector-that-begins-with-a-brace:
-  scenario: a selector that begins with its brace, which YAML takes for a map, is told the form that keeps it
+  scenario: a selector that starts with `{`, which YAML reads as a map, is rejected, and the error suggests `|`
   source: https://github.com/prometheus/prometheus/issues/5047
   with:
     prometheus: "{{store}}"
@@ -178,7 +178,7 @@ selector-that-begins-with-a-brace:
   rules: [invalid-yaml]
   shows: ["requests: |"]
 series-as-a-name:
-  scenario: a metric that only has the name of a series and a limit is refused with the keys that read it
+  scenario: a metric with only a series name and `min` is rejected, and the error lists the keys that query a series
   source: https://github.com/fluxcd/flagger/issues/1581
   with:
     prometheus: "{{store}}"
@@ -188,7 +188,7 @@ series-as-a-name:
   rules: [invalid-metric]
   shows: [query]
 tenant-that-came-out-empty:
-  scenario: a tenant whose variable is not set is refused by the line of its header
+  scenario: an `X-Scope-OrgID` header with an empty value is rejected, and the error gives the line number
   source: https://github.com/grafana/k8s-monitoring-helm/pull/1740
   with:
     prometheus: "{{store}}"
@@ -200,7 +200,7 @@ tenant-that-came-out-empty:
   shows: [Line 1]
   hides: [sandbox-reader-52be07a1]
 token-through-the-api-server:
-  scenario: "a token for a store behind service:// cannot arrive, and the refusal names the header"
+  scenario: an `Authorization` header with a `service://` address is rejected, because the API server drops it
   source: https://github.com/fluxcd/flagger/issues/717
   with:
     image: registry.example/web:2

@@ -1,5 +1,5 @@
 alert-as-query:
-  scenario: the expression of an alert is empty while all is well, and refused with the cause
+  scenario: an alert expression as `query` is rejected, because it returns no data for a healthy version
   source: https://github.com/milo-os/milo/issues/794
   with:
     prometheus: "{{store}}"
@@ -12,7 +12,7 @@ alert-as-query:
         max: 0.05
   rules: [threshold-unreachable]
 alert-with-least-traffic:
-  scenario: an alert that also asks for some traffic is empty while all is well, and refused with the cause
+  scenario: an alert expression with a minimum traffic condition is rejected, because a healthy version has no data
   source: https://oneuptime.com/blog/post/2026-01-25-promql-queries-alerting/view
   with:
     metrics: |
@@ -23,7 +23,7 @@ alert-with-least-traffic:
     prometheus: '{{store}}'
   rules: [threshold-unreachable]
 alert-without-a-limit:
-  scenario: the expression of an alert without a limit is told the one that stands in it
+  scenario: an alert expression without `max` is rejected, and the error suggests the threshold from its comparison
   source: rules for alerts that are called HighErrorRate
   with:
     metrics: |
@@ -34,7 +34,7 @@ alert-without-a-limit:
   rules: [invalid-metric]
   shows: ["max: 5"]
 arguments-of-argo:
-  scenario: an argument of Argo Rollouts' templates is refused with the placeholder that it is here
+  scenario: the Argo Rollouts argument `{{args.service}}` is rejected, and the error suggests `{{service}}`
   source: https://github.com/argoproj/argo-rollouts/issues/1591
   with:
     prometheus: "{{store}}"
@@ -48,7 +48,7 @@ arguments-of-argo:
   rules: [invalid-metric]
   shows: ["`{{service}}`"]
 camel-limit:
-  scenario: failureLimit and initialDelay are told the keys that they are here
+  scenario: "`failureLimit` and `initialDelay` are rejected, and the errors suggest `failure-limit` and `ignore-first`"
   source: https://github.com/PacoZG/devops-with-kubernetes-2025
   with:
     metrics: |
@@ -62,7 +62,7 @@ camel-limit:
   rules: [invalid-metric]
   shows: ["`failure-limit`", ignore-first]
 code-compared-as-a-number:
-  scenario: a code that is compared as a number is refused with the pattern for it
+  scenario: a status code matcher with `>=` is rejected, and the error suggests a regular expression
   source: https://github.com/prometheus-community/helm-charts/issues/4598
   with:
     prometheus: "{{store}}"
@@ -74,7 +74,7 @@ code-compared-as-a-number:
   rules: [invalid-metric]
   shows: ['code=~"5.."']
 comparison-before-a-remark:
-  scenario: a query that ends in a comparison and a remark is told to leave the comparison out
+  scenario: a query that ends in a comparison and a comment is rejected, and the error says to remove the comparison
   source: WHERE-ARE-YOU-GOING-DAENG-DAENG/WHERE_ARE_YOU_GOING_DAENG_DAENG_BE, k8s/analysis-template.yaml
   with:
     prometheus: "{{store}}"
@@ -89,7 +89,7 @@ comparison-before-a-remark:
   rules: [threshold-unreachable]
   shows: ["0.01", "metrics:7:3"]
 condition-of-kubevela:
-  scenario: a limit that is written as the condition of KubeVela is told its key
+  scenario: a threshold written as KubeVela's `condition` is rejected, and the error suggests `min` or `max`
   source: kubevela/workflow, pkg/providers/legacy/metrics/metrics.cue
   with:
     prometheus: "{{store}}"
@@ -103,7 +103,7 @@ condition-of-kubevela:
   rules: [invalid-metric]
   shows: [condition, min]
 fields-of-a-go-template:
-  scenario: the fields of a template of Go are refused with the placeholders that they are here
+  scenario: Go template fields such as `{{ .Namespace }}` are rejected, and the errors suggest the matching placeholders
   source: https://github.com/nicholasjackson/consul-release-controller (plugins/prometheus/queries.go)
   with:
     prometheus: "{{store}}"
@@ -115,7 +115,7 @@ fields-of-a-go-template:
   rules: [invalid-metric]
   shows: ["`{{namespace}}`", "`{{window}}`", "{{pods}}"]
 filled-share-that-no-version-exceeds:
-  scenario: a share that is filled in with a zero is never above 1 either
+  scenario: "`max: 1` on a ratio with `or vector(0)` is rejected, because no version can exceed it"
   source: https://github.com/juspay/hyperswitch-helm/pull/308
   with:
     prometheus: "{{store}}"
@@ -129,7 +129,7 @@ filled-share-that-no-version-exceeds:
   rules: [threshold-unreachable]
   shows: ["0.01"]
 filter-of-kayenta:
-  scenario: a filter of another store within PromQL is refused before anything is written
+  scenario: a Kayenta filter inside a PromQL selector is rejected as invalid PromQL
   source: https://github.com/spinnaker/spinnaker/issues/5639
   with:
     prometheus: "{{store}}"
@@ -141,7 +141,7 @@ filter-of-kayenta:
   rules: [invalid-metric]
   shows: ["metrics[0].query"]
 flagger-query:
-  scenario: a query of Flagger says which placeholders it has here
+  scenario: Flagger's `{{ target }}` and `{{ interval }}` are rejected, and the errors suggest the matching placeholders
   source: https://docs.flagger.app/usage/metrics
   with:
     prometheus: "{{store}}"
@@ -155,7 +155,7 @@ flagger-query:
   rules: [invalid-metric]
   shows: ["`{{window}}`", "`{{deployment}}`"]
 hash-of-argo:
-  scenario: the hash by which Argo Rollouts tells its pods is told the placeholder for them
+  scenario: a selector on the Argo Rollouts pod template hash is rejected, and the error suggests `{{pods}}`
   source: AnalysisTemplates with the argument canary-hash
   with:
     metrics: |
@@ -167,7 +167,7 @@ hash-of-argo:
   rules: [invalid-metric]
   shows: ['pod=~"{{pods}}"']
 interval-of-a-metric:
-  scenario: the interval of a metric of Flagger is told the key that it is here
+  scenario: Flagger's metric key `interval` is rejected, and the error suggests `every`
   source: https://github.com/fluxcd/flagger/issues/1004
   with:
     prometheus: "{{store}}"
@@ -180,7 +180,7 @@ interval-of-a-metric:
   rules: [invalid-metric]
   shows: [every]
 metric-of-argo:
-  scenario: the metric of an AnalysisTemplate is refused with this action's keys
+  scenario: a metric in AnalysisTemplate syntax is rejected, and the errors suggest `every`, `min` and `failure-limit`
   source: https://raw.githubusercontent.com/argoproj/argo-rollouts/v1.10.0/docs/analysis/prometheus.md
   with:
     prometheus: "{{store}}"
@@ -196,7 +196,7 @@ metric-of-argo:
   rules: [invalid-metric]
   shows: ["`every`", "`min`", "`failure-limit`"]
 metric-of-flagger:
-  scenario: the metric of a Canary of Flagger is refused with this action's keys
+  scenario: a metric in Flagger's syntax is rejected, and the errors suggest `every` and `min`
   source: https://github.com/fluxcd/flagger/issues/839
   with:
     prometheus: "{{store}}"
@@ -212,7 +212,7 @@ metric-of-flagger:
   rules: [invalid-metric]
   shows: ["`every`", "`min`"]
 offset-by-the-interval-of-a-panel:
-  scenario: a query with the interval of a panel as its offset is told to leave the offset out
+  scenario: a query with Grafana's `$__interval` as its offset is rejected, and the error says to remove the offset
   source: https://github.com/VictoriaMetrics/VictoriaMetrics/issues/3045
   with:
     prometheus: "{{store}}"
@@ -226,7 +226,7 @@ offset-by-the-interval-of-a-panel:
   shows: ["`offset`"]
   hides: ["{{window}}"]
 pause-without-data:
-  scenario: a wish to pause without data is told the word that waits
+  scenario: "`on-no-data: pause` is rejected, and the error lists the valid values"
   source: https://github.com/argoproj/argo-rollouts/issues/1905
   with:
     prometheus: "{{store}}"
@@ -238,7 +238,7 @@ pause-without-data:
         on-no-data: pause
   rules: [invalid-type]
 percentage-without-its-parentheses:
-  scenario: one less a share, times a hundred without parentheses, is never above its limit and is refused
+  scenario: "`1 - ratio * 100` without parentheses is rejected, because it can never exceed its threshold"
   source: https://github.com/xorbitsai/inference/pull/4873
   with:
     prometheus: "{{store}}"
@@ -251,7 +251,7 @@ percentage-without-its-parentheses:
   rules: [threshold-unreachable]
   shows: ["100"]
 placeholder-escaped-for-helm:
-  scenario: a placeholder that is escaped as in a chart is refused with the plain one
+  scenario: a placeholder escaped for Helm is rejected, and the error suggests plain `{{pods}}`
   source: https://github.com/prometheus-community/helm-charts/issues/2450
   with:
     prometheus: "{{store}}"
@@ -264,7 +264,7 @@ placeholder-escaped-for-helm:
   shows: ["{{pods}}"]
   hides: [undefined]
 pods-of-a-dashboard:
-  scenario: the variables of a Kubernetes dashboard are refused with the placeholders
+  scenario: the dashboard variables `$pod` and `$namespace` are rejected, and the error suggests placeholders
   source: https://github.com/kubernetes/ingress-nginx/issues/8408
   with:
     prometheus: "{{store}}"
@@ -275,7 +275,7 @@ pods-of-a-dashboard:
   rules: [query-unexpanded-variable, query-normalised, query-same-for-both-versions]
   shows: ["{{pods}}", "{{namespace}}"]
 quantile-without-le:
-  scenario: a percentile whose sum drops the buckets is refused with what is missing
+  scenario: a `histogram_quantile` whose sum drops `le` is rejected, and the error suggests `by (le)`
   source: https://github.com/letsencrypt/unbound_exporter/issues/4
   with:
     prometheus: "{{store}}"
@@ -287,7 +287,7 @@ quantile-without-le:
   rules: [quantile-without-le]
   shows: ["by (le)"]
 query-in-double-quotes:
-  scenario: a query within double quotes of YAML is told the form that keeps its own
+  scenario: a double-quoted YAML query with nested quotes is rejected, and the error suggests `|`
   source: rules for alerts that are called HighErrorRate
   with:
     metrics: |
@@ -298,7 +298,7 @@ query-in-double-quotes:
   rules: [invalid-yaml]
   shows: ["`|`"]
 query-of-datadog:
-  scenario: a query of Datadog is refused with the language that is asked for here
+  scenario: a Datadog query sent to Prometheus is rejected as invalid PromQL
   source: https://github.com/fluxcd/flagger/issues/823
   with:
     prometheus: "{{store}}"
@@ -309,7 +309,7 @@ query-of-datadog:
   rules: [invalid-metric]
   shows: [PromQL]
 query-without-its-last-parenthesis:
-  scenario: a query that was copied without its last parenthesis is refused for that
+  scenario: a query that lacks its last closing parenthesis is rejected as invalid PromQL
   source: https://prepops.dev/questions/devops-exercises-argo-explain-the-following-configuration-yaml-apiversion-argoproj-io-v1alpha1/
   with:
     prometheus: "{{store}}"
@@ -321,7 +321,7 @@ query-without-its-last-parenthesis:
   rules: [invalid-metric]
   shows: ["metrics:4"]
 share-against-percent:
-  scenario: a share is never 99, so no version could pass
+  scenario: "`min: 99` on a ratio from 0 to 1 is rejected, and the error suggests 0.99"
   source: https://github.com/fluxcd/flagger/issues/752
   with:
     prometheus: "{{store}}"
@@ -336,7 +336,7 @@ share-against-percent:
   rules: [threshold-unreachable]
   shows: ["0.99"]
 share-below-a-bound-over-all-buckets:
-  scenario: "a share of one bucket over all buckets, grouped by the bound, is always 1: it is refused"
+  scenario: a bucket divided by all buckets and grouped by `le` is rejected, because the result is always 1
   source: https://github.com/iter8-tools/iter8/issues/127
   with:
     prometheus: "{{store}}"
@@ -349,7 +349,7 @@ share-below-a-bound-over-all-buckets:
   rules: [threshold-unreachable]
   shows: [_count]
 share-of-itself:
-  scenario: a success rate that divides all requests by all requests is always 1, and is refused
+  scenario: a success rate that divides all requests by all requests is rejected, because it is always 1
   source: an AnalysisTemplate called success-rate that sums by job, in a public repository
   with:
     prometheus: "{{store}}"
@@ -362,7 +362,7 @@ share-of-itself:
   rules: [threshold-unreachable]
   shows: ['code!~"5.."']
 share-that-no-version-exceeds:
-  scenario: a share is never above 1, so a bad version would pass
+  scenario: "`max: 1.1` on a ratio from 0 to 1 is rejected, because a bad version would pass"
   source: https://github.com/fluxcd/flagger/issues/1815
   with:
     prometheus: "{{store}}"
@@ -376,7 +376,7 @@ share-that-no-version-exceeds:
   rules: [threshold-unreachable]
   shows: ["0.011"]
 space-lost-after-group-left:
-  scenario: a query that lost the space after `group_left` is refused before the start
+  scenario: a query with no space after `group_left` is rejected as invalid PromQL
   source: https://github.com/VictoriaMetrics/VictoriaMetrics/issues/1294
   with:
     prometheus: "{{store}}"
@@ -389,7 +389,7 @@ space-lost-after-group-left:
   rules: [invalid-metric]
   shows: [without]
 template-of-the-adapter:
-  scenario: the template of a rule of prometheus-adapter is refused with the placeholder for the pods
+  scenario: prometheus-adapter's `<<.LabelMatchers>>` in a query is rejected, and the error suggests `{{pods}}`
   source: https://github.com/kubernetes-sigs/prometheus-adapter/issues/300
   with:
     prometheus: "{{store}}"
@@ -401,7 +401,7 @@ template-of-the-adapter:
   rules: [invalid-metric]
   shows: ["{{pods}}"]
 template-variable-left-in:
-  scenario: a variable of a MetricTemplate that was left in the query is named
+  scenario: a Flagger MetricTemplate variable left in a query is rejected, and the error names it
   source: https://github.com/fluxcd/flagger/issues/1553
   with:
     prometheus: "{{store}}"
@@ -415,7 +415,7 @@ template-variable-left-in:
   rules: [invalid-metric]
   shows: [variables.direction]
 timeout-of-a-query:
-  scenario: the timeout of a provider of Argo Rollouts is refused as no key of a metric
+  scenario: the Argo Rollouts provider key `timeout` on a metric is rejected as an unknown key
   source: https://github.com/argoproj/argo-rollouts/issues/2892
   with:
     prometheus: "{{store}}"
@@ -430,7 +430,7 @@ timeout-of-a-query:
   shows: [timeout]
   hides: ["`within`"]
 two-ampersands-in-a-query:
-  scenario: a query that joins its parts as an expression of Grafana does is refused
+  scenario: a query that uses `&&`, as Grafana expressions do, is rejected as invalid PromQL
   source: https://github.com/grafana/grafana/issues/40392
   with:
     prometheus: "{{store}}"
@@ -443,7 +443,7 @@ two-ampersands-in-a-query:
   rules: [invalid-metric]
   shows: ["metrics:3:", "`&`"]
 variables-of-a-dashboard:
-  scenario: variables in quotes that nothing fills in are refused with the placeholders
+  scenario: unexpanded dashboard variables in label matchers are rejected, and the error suggests placeholders
   source: https://github.com/fluxcd/flagger/issues/752
   with:
     prometheus: "{{store}}"
@@ -458,7 +458,7 @@ variables-of-a-dashboard:
   rules: [query-unexpanded-variable, query-same-for-both-versions]
   shows: ["{{namespace}}", "$workload"]
 variables-of-a-metric-template:
-  scenario: a query with the variables of a template of Flagger is told to write their values
+  scenario: a metric with Flagger's template `variables` is rejected, in the query and as a key
   source: https://github.com/fluxcd/flagger/issues/1351
   with:
     prometheus: "{{store}}"

@@ -1,4 +1,4 @@
-scenario: an action as Argo Rollouts wrote it, with capitals and its idle Service at weight 0
+scenario: a release through an ALB action left by Argo Rollouts, with capitalised keys and a Service at weight 0, is promoted
 source: https://github.com/aws/eks-charts/issues/702
 base: [deployment-own-registry]
 with:

@@ -1,4 +1,4 @@
-scenario: all traffic at once after a small share, as with Blue/Green of others
+scenario: a blue-green release that starts with a small canary weight before the full switch is promoted
 source: https://github.com/fluxcd/flagger/issues/468
 base: [deployment, service, httproute]
 with:

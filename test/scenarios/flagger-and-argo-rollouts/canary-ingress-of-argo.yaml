@@ -1,4 +1,4 @@
-scenario: a canary Ingress that Argo Rollouts left behind is named, because there can be no second one
+scenario: a canary Ingress left by Argo Rollouts is rejected, because ingress-nginx allows only one
 source: https://github.com/argoproj/argo-rollouts/issues/4751
 base: [deployment, service, ingress]
 users: ingress/web

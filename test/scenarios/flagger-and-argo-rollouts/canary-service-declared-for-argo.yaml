@@ -1,4 +1,4 @@
-scenario: an Ingress of nginx, and the canary Service that a chart still declares for Argo Rollouts, is told what to do with that one
+scenario: a canary Service that a chart still declares for Argo Rollouts is rejected, and the error suggests a kubectl command
 source: https://github.com/argoproj/argo-rollouts/issues/2524
 base: [deployment, service]
 ends: rejected object-exists

@@ -1,4 +1,4 @@
-scenario: a VirtualService that still has a canary at weight 0, whose Service went with Argo Rollouts, is told to remove it
+scenario: a VirtualService with a leftover canary destination at weight 0 is rejected, and the error says to remove it
 source: https://github.com/argoproj/argo-rollouts/issues/3088
 base: [deployment, service, auto-metrics]
 users: virtualservice/web

@@ -1,4 +1,4 @@
-scenario: the Deployment that Flagger keeps at zero names the one that serves
+scenario: a Deployment that Flagger keeps at zero replicas is rejected, and the error names its primary
 source: https://github.com/fluxcd/flagger/issues/1422
 with:
   image: ghcr.io/acme/podinfo:2

@@ -1,4 +1,4 @@
-scenario: testers by a header, written as curl sends it, get the new version behind nginx
+scenario: a release through ingress-nginx with a `preview` header in curl syntax is promoted
 source: https://github.com/argoproj/argo-rollouts/pull/3671
 base: [deployment-own-registry, service, ingress]
 with:

@@ -1,4 +1,4 @@
-scenario: an HTTPRoute that still sends a header to the canary Service of Argo Rollouts is refused with that rule
+scenario: an HTTPRoute with a header rule for a leftover canary Service is rejected, and the error names the rule
 source: https://github.com/argoproj-labs/rollouts-plugin-trafficrouter-gatewayapi/pull/115
 base: [deployment, service]
 with:

@@ -1,4 +1,4 @@
-scenario: a VirtualService with rules for HTTP and TLS, each with the two Services of Argo Rollouts, is released through
+scenario: a release through a VirtualService with HTTP and TLS rules for both Argo Rollouts Services is promoted
 source: https://github.com/openshift/openshift-docs/pull/81007
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: an Ingress that was turned to the primary Service of Flagger is told where it leads
+scenario: an Ingress that points to Flagger's primary Service is rejected, and the error names that backend
 source: https://github.com/fluxcd/flagger/issues/208
 with:
   image: ghcr.io/acme/myapp:2

@@ -1,4 +1,4 @@
-scenario: a Deployment that stays at zero after its Canary was deleted is told how to start it
+scenario: a Deployment left at zero replicas after its Flagger Canary was deleted is rejected
 source: https://github.com/fluxcd/flagger/issues/1448
 base: [deployment, service, httproute]
 ends: rejected stable-not-healthy

@@ -1,4 +1,4 @@
-scenario: a Service with the name that the canary needs, left by Argo Rollouts, is named with the way to remove it
+scenario: a leftover Argo Rollouts Service with the canary's name is rejected, and the error shows how to delete it
 source: https://github.com/argoproj/argo-rollouts/issues/3372
 base: [auto-metrics]
 with:

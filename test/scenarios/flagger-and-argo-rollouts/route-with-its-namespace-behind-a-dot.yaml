@@ -1,4 +1,4 @@
-scenario: a VirtualService of another namespace, named as Argo Rollouts takes it, is told where a route has to be
+scenario: a VirtualService in another namespace, written as `name.namespace` as in Argo Rollouts, is rejected as not found
 source: https://github.com/argoproj/argo-rollouts/issues/1096
 base: [deployment-own-registry]
 with:

@@ -1,4 +1,4 @@
-scenario: a Service that still selects by a label of Argo Rollouts is named with that label
+scenario: a Service that still selects by `rollouts-pod-template-hash` is rejected, and the error names the label
 source: https://github.com/argoproj/argo-rollouts/issues/4541
 base: [deployment, service, httproute]
 ends: rejected service-not-found

@@ -1,4 +1,4 @@
-scenario: the two Services that Argo Rollouts wanted, on the pods of one Deployment now
+scenario: a release is promoted when the stable and canary Services of Argo Rollouts both select one Deployment
 source: https://github.com/argoproj/argo-rollouts/issues/4569
 base: [deployment, auto-metrics]
 users: httproute/web

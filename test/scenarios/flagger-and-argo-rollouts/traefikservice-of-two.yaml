@@ -1,4 +1,4 @@
-scenario: a TraefikService with a second Service at weight 0, as Argo Rollouts wanted it
+scenario: a release through a TraefikService with a second Service at weight 0, left by Argo Rollouts, is promoted
 source: https://github.com/argoproj/argo-rollouts/issues/516
 base: [deployment, service]
 ends: promoted completed

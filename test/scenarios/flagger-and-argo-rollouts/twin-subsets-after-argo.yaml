@@ -1,4 +1,4 @@
-scenario: a stable and a canary subset with the same labels, at 100 and 0, as Argo Rollouts wanted them
+scenario: a release through identical stable and canary subsets at 100 and 0, left by Argo Rollouts, is promoted
 source: https://github.com/argoproj/argo-rollouts/issues/3125
 base: [deployment-own-registry, service, auto-metrics]
 with:

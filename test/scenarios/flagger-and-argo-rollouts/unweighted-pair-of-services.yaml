@@ -1,4 +1,4 @@
-scenario: an HTTPRoute with a rewrite and two Services on the same pods without weights, as the plugin of Argo Rollouts wanted it
+scenario: a release through an HTTPRoute with a rewrite and two unweighted Services for the same pods is promoted
 source: https://github.com/argoproj-labs/rollouts-plugin-trafficrouter-gatewayapi/issues/87
 base: [deployment-own-registry, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: weights in brackets, as Flagger has its steps, are weights
+scenario: "`weights` in brackets, like Flagger's `stepWeights`, is accepted"
 source: https://docs.flagger.app/usage/deployment-strategies
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a Deployment that a Rollout of Argo has scaled to zero names the Rollout
+scenario: a Deployment that an Argo Rollout has scaled to zero is rejected, and the error names the Rollout
 source: https://github.com/argoproj/argo-rollouts/issues/2748
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a Deployment that the first Flux has applied is told that the next sync would undo the promotion
+scenario: a Deployment applied by Flux 1 is promoted, and the risk that the next sync undoes it is reported
 source: https://github.com/fluxcd/flagger/issues/708
 base: [auto-metrics]
 with:

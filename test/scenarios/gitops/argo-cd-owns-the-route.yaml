@@ -1,4 +1,4 @@
-scenario: an HTTPRoute that Argo CD compares with git is split, and the lines that make it leave the weights alone are given
+scenario: a release through an HTTPRoute managed by Argo CD is promoted, and the report suggests `ignoreDifferences`
 source: https://github.com/argoproj-labs/rollouts-plugin-trafficrouter-gatewayapi/issues/208
 base: [auto-metrics]
 with:

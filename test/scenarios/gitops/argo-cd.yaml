@@ -1,4 +1,4 @@
-scenario: a Deployment that Argo CD keeps as it is in git is refused with the way that goes with it
+scenario: "a Deployment managed by Argo CD is rejected, and the error suggests `until: promotion`"
 source: https://github.com/argoproj/argo-cd/issues/12967
 base: [deployment, service, httproute]
 users: httproute/web

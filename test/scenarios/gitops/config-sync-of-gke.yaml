@@ -1,4 +1,4 @@
-scenario: a Deployment that Config Sync keeps as it is in git is refused with the way that goes with it
+scenario: "a Deployment managed by Config Sync is rejected, and the error suggests `until: promotion`"
 source: https://cloud.google.com/kubernetes-engine/config-sync/docs/how-to/prevent-config-drift
 base: [deployment, service, httproute]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: a Deployment that an operator makes of its own kind is refused with the object to change
+scenario: a Deployment owned by an operator's custom resource is rejected, and the error names the owner
 source: https://github.com/stakater/Reloader/issues/555
 base: [deployment, service, httproute]
 ends: rejected owned-by-controller

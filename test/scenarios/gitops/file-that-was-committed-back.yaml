@@ -1,4 +1,4 @@
-scenario: a file that the workflow committed for a GitOps tool is refused with the way to release it
+scenario: "a manifest for a Deployment managed by Argo CD is rejected, and the error suggests `until: promotion`"
 source: AdrianTuci1/dental-chart, .github/workflows/deploy-k8s.yml
 with:
   deployment: web

@@ -1,4 +1,4 @@
-scenario: the Deployment that Flagger writes is left to Flagger
+scenario: Flagger's primary Deployment is rejected, and the error names the Canary that owns it
 source: https://github.com/fluxcd/flagger/issues/243
 with:
   image: ghcr.io/acme/podinfo:2

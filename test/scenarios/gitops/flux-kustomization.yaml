@@ -1,4 +1,4 @@
-scenario: a Deployment that Flux applies from git is refused with the way that goes with it
+scenario: "a Deployment managed by a Flux Kustomization is rejected, and the error suggests `until: promotion`"
 source: docs/guides/gitops.md
 base: [deployment, service, httproute]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: a Deployment that the Helm operator of Flux 1 made goes by pods, with a warning of Flux
+scenario: "a Deployment from the Flux 1 Helm operator is promoted with `route: replicas`, and Flux is reported"
 source: https://github.com/fluxcd/flagger/issues/290
 base: [deployment, service-numeric-target, auto-metrics]
 with:

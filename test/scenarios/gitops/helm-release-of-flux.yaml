@@ -1,4 +1,4 @@
-scenario: a Deployment of a HelmRelease is refused with the way that goes with Flux
+scenario: "a Deployment managed by a Flux HelmRelease is rejected, and the error suggests `until: promotion`"
 source: https://fluxcd.io/flux/components/helm/helmreleases/
 base: [deployment, service, httproute]
 users: httproute/web

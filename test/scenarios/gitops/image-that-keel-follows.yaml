@@ -1,4 +1,4 @@
-scenario: a Deployment whose image Keel keeps at the newest tag is told that Keel goes past the steps
+scenario: a Deployment with `keel.sh/policy` is promoted, and the risk that Keel bypasses the canary is reported
 source: https://github.com/stakater/Reloader/issues/870
 base: [deployment, service, httproute]
 ends: promoted completed

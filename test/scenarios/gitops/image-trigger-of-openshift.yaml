@@ -1,4 +1,4 @@
-scenario: a Deployment of oc new-app, whose image follows an ImageStream, is refused with the command that stops that
+scenario: a Deployment with an OpenShift image trigger is rejected, and the error suggests `oc set triggers --manual`
 source: https://github.com/openshift/origin/issues/25662
 with:
   image: ghcr.io/acme/web:2

@@ -1,4 +1,4 @@
-scenario: a Deployment that KServe has made for a model is refused with its owner
+scenario: a Deployment owned by a KServe InferenceService is rejected, and the error names the owner
 source: https://github.com/kserve/kserve/pull/5912
 with:
   image: ghcr.io/acme/bert:2

@@ -1,4 +1,4 @@
-scenario: a Deployment whose operator does not set the controller flag in its owner reference is refused
+scenario: "a Deployment with an owner reference that lacks `controller: true` is still rejected"
 source: controllerutil.SetOwnerReference of controller-runtime
 base: [deployment, service, httproute]
 ends: rejected owned-by-controller

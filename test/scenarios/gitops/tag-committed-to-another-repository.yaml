@@ -1,4 +1,4 @@
-scenario: a workflow that commits the tag for Argo CD pauses with everything on the canary
+scenario: "with `until: promotion`, a Deployment managed by Argo CD pauses with all traffic on the canary"
 source: 80-hours-a-week/2-cho-community-be, .github/workflows/deploy-k8s.yml
 base: [deployment, service-unnamed-port, httproute, auto-metrics]
 with:

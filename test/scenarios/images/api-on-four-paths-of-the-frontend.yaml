@@ -1,4 +1,4 @@
-scenario: an API on four paths of the host of its frontend is released, and the migration that keeps the old image is named
+scenario: an API on four paths of its frontend's host is promoted, and the report names the migration left on the old image
 source: Flagsmith/flagsmith-charts, charts/flagsmith/templates/deployment-api.yaml
 with:
   image: ghcr.io/acme/web:2

@@ -1,4 +1,4 @@
-scenario: a server with four ports, a gRPC probe and an init container of another image is released
+scenario: a server with four ports, a gRPC probe and an init container with a different image is promoted
 source: openfga/helm-charts, charts/openfga
 base: [auto-metrics]
 with:

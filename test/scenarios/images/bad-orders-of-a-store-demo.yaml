@@ -1,4 +1,4 @@
-scenario: a bad version of one inner pod that ran latest, with three probes and an init container without a tag, goes back
+scenario: a bad version of a single-pod internal service on `latest`, with probes and an init container, is rolled back
 source: Azure-Samples/aks-store-demo, aks-store-quickstart.yaml
 base: [auto-metrics]
 with:

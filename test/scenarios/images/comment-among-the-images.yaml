@@ -1,4 +1,4 @@
-scenario: a comment in the block of the input is not taken for an image
+scenario: a comment line in `image` is ignored
 source: https://github.com/docker/metadata-action/issues/314
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: an image whose commit stands behind a slash is released, and its missing tag is warned of
+scenario: an image with the commit after a slash instead of a colon is promoted, with a warning about the missing tag
 source: https://github.com/google-github-actions/example-workflows/pull/5
 base: [deployment, service, httproute]
 with:

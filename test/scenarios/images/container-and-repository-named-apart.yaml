@@ -1,4 +1,4 @@
-scenario: kind, container and image are typed as for kubectl, where the repository has another name than both
+scenario: "`container=image` is promoted when the repository is named differently from the container and the Deployment"
 source: https://github.com/steebchen/kubectl/issues/16
 with:
   deployment: deployment/website

@@ -1,4 +1,4 @@
-scenario: the words of kubectl set image, with the kind in the plural, are released
+scenario: "`deployments/web`, with the kind in the plural as kubectl allows, is accepted"
 source: https://github.com/Azure/aks-set-context/issues/63
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a digest behind a colon, where the tag stood, is released
+scenario: a digest written after `:` instead of `@` is accepted
 source: https://github.com/redhat-actions/push-to-registry/issues/11
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a digest that has its sha256 twice, because the output already begins with it, is released
+scenario: a digest with a doubled `sha256:` prefix is corrected and promoted
 source: https://github.com/mr-smithers-excellent/docker-build-push/issues/148
 base: [deployment, service, httproute]
 with:

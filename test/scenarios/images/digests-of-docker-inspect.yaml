@@ -1,4 +1,4 @@
-scenario: the digest that docker inspect prints in brackets is released
+scenario: a digest in brackets, as `docker inspect` prints it, is accepted
 source: https://github.com/GoogleContainerTools/skaffold/issues/3540
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: an image that moves from the old registry of GitHub to the new one is released
+scenario: an image that moves from docker.pkg.github.com to ghcr.io is promoted
 source: https://github.com/aevea/action-kaniko/issues/50
 base: [deployment, service, httproute, auto-metrics]
 with:

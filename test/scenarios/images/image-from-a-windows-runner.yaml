@@ -1,4 +1,4 @@
-scenario: an image with the line end of Windows behind it is released
+scenario: an image followed by a Windows line ending is accepted
 source: https://github.com/actions/runner/issues/2788
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a chart that repeats its image in a variable, behind a path that is rewritten
+scenario: a chart that repeats its image in an env variable, behind an Ingress with a path rewrite, is promoted
 source: https://github.com/paulbouwer/hello-kubernetes/blob/HEAD/deploy/helm/hello-kubernetes/templates/deployment.yaml
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: an image that was built and never pushed goes back, and the message says to push it
+scenario: an image without a registry that was never pushed gets a warning and is rolled back
 source: https://github.com/floms/action-caprover/issues/4
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a Deployment of OpenShift whose image trigger is paused
+scenario: a Deployment whose OpenShift image trigger is paused is promoted
 source: https://github.com/openshift/console/pull/13492
 base: [deployment, service, httproute]
 users: httproute/web

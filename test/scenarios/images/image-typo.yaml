@@ -1,4 +1,4 @@
-scenario: an image that does not exist is said at once, and not waited for
+scenario: an image that does not exist is rolled back without waiting for the timeout, and the report names it
 source: https://kubernetes.io/docs/concepts/containers/images/#imagepullbackoff
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

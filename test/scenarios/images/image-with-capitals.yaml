@@ -1,4 +1,4 @@
-scenario: an image with the capitals of github.repository is released by the name that registries take
+scenario: an image with capitals from `github.repository` is lowercased and promoted
 source: https://github.com/macbre/push-to-ghcr/pull/24
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: an image without a tag is released, and warned of
+scenario: an image without a tag is promoted with a warning
 source: docker build -t registry/app . && docker push registry/app
 with:
   image: registry.example/app

@@ -1,4 +1,4 @@
-scenario: of the images of a whole app, one that no container has is refused by its name
+scenario: a list of images is rejected if no container runs one of them, and the error names that image
 source: https://github.com/MicrosoftDocs/azure-devops-docs/issues/11955
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: lines for the containers of three Deployments are refused with those that this one lacks
+scenario: "`container=image` lines for other Deployments are rejected, and the error names the missing containers"
 source: https://github.com/steebchen/kubectl/issues/8
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: an init container of the released repository that keeps the old image is warned of
+scenario: an init container from the released repository that keeps the old image gets a warning
 source: migrations as an init container
 with:
   image: registry.example/app:2

@@ -1,4 +1,4 @@
-scenario: a frontend with an inner Service and a NodePort, from a registry by address, is released by its pods
+scenario: "a frontend with ClusterIP and NodePort Services and a registry at an IP address is promoted with `route: replicas`"
 source: 0ponn/enjoyyy, k8s/base/service.yaml
 base: [auto-metrics]
 with:

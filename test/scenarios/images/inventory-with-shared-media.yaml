@@ -1,4 +1,4 @@
-scenario: a chart whose web pods share media with a worker is released, and says that the worker keeps its image
+scenario: web pods that share a volume with a worker are promoted, and the report says that the worker keeps its image
 source: netbox-community/netbox-chart, charts/netbox/templates/deployment.yaml
 base: [auto-metrics]
 with:

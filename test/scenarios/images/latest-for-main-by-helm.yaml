@@ -1,4 +1,4 @@
-scenario: the tag latest that main always gets is resolved, and is unchanged while it has not moved
+scenario: "`latest` is resolved to a digest, and the release ends as unchanged if the tag has not moved"
 source: AET-DevOps25/team-1, .github/workflows/deploy-k8s.yml
 with:
   image: ghcr.io/acme/team-1-frontend:latest

@@ -1,4 +1,4 @@
-scenario: an official image is known by its short and its full name
+scenario: "`docker.io/library/nginx` matches the container that runs `nginx`"
 source: https://github.com/GoogleContainerTools/skaffold/issues/637
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: an image of the registry beside a cluster of kind is released
+scenario: an image from a kind cluster's local registry is promoted
 source: https://kind.sigs.k8s.io/docs/user/local-registry/
 base: [deployment, service, httproute, auto-metrics]
 with:

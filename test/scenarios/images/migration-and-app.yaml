@@ -1,4 +1,4 @@
-scenario: an init container that migrates gets its image by name, as the app does
+scenario: a migration init container and the app both get their images by `container=image`
 source: https://github.com/kubernetes/kubectl/issues/503
 base: [deployment, service, httproute]
 with:

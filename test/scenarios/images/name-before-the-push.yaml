@@ -1,4 +1,4 @@
-scenario: the name that an image has before it is pushed is warned of, with the repository that runs
+scenario: a local image name without a registry gets a warning that shows stable's repository
 source: https://github.com/redhat-actions/buildah-build/issues/6
 base: [deployment, service, httproute]
 with:

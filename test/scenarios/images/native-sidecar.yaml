@@ -1,4 +1,4 @@
-scenario: a sidecar as an init container that goes on running, and a bare image
+scenario: an image without a container name goes to the app, not to its native sidecar
 source: kubernetes.io, "Sidecar Containers"
 with:
   image: ghcr.io/acme/app:2

@@ -1,4 +1,4 @@
-scenario: the image of Django goes to its container, beside the nginx that serves its files
+scenario: a Django image goes to the uWSGI container, not to the nginx container in the same pod
 source: https://github.com/DefectDojo/django-DefectDojo/pull/11859
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: of the tags nightly and nightly with a date, the dated one is released
+scenario: given the tags `nightly` and `nightly-DATE`, the dated one is released
 source: https://github.com/grimmory-tools/grimmory/pull/1002
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a plan warns of an image that Python has printed without a value
+scenario: "`command: plan` warns about the image `None:None`, which Python prints for unset values"
 source: https://github.com/jupyterhub/zero-to-jupyterhub-k8s/issues/472
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: the front end of a demo whose parts have one repository and take their name from a label
+scenario: a frontend is promoted when all components share one repository and differ only in the tag
 source: https://github.com/open-telemetry/opentelemetry-helm-charts/blob/HEAD/charts/opentelemetry-demo/templates/_objects.tpl
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a proxy behind a LoadBalancer, pinned by digest and five minutes in stopping, is released by its pods
+scenario: "a digest-pinned proxy behind a LoadBalancer, with a 5-minute grace period, is promoted with `route: replicas`"
 source: 181192/custom-error-pages, k8s/base/deployment.yaml
 with:
   image: ghcr.io/acme/web:v2@sha256:2b2b2b2b2b2b2b2b2b2b2b2b2b2b2b2b2b2b2b2b2b2b2b2b2b2b2b2b2b2b2b2b

@@ -1,4 +1,4 @@
-scenario: a Deployment whose chart has left a pull secret without a name gets a new image
+scenario: a Deployment with a nameless `imagePullSecrets` entry from its chart is promoted
 source: https://github.com/okgolove/helm-charts/pull/17
 base: [auto-metrics]
 with:

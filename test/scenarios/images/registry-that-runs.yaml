@@ -1,4 +1,4 @@
-scenario: of one image in two registries, the one that the Deployment runs is released
+scenario: given one image in two registries, the registry that the Deployment already uses is chosen
 source: https://github.com/docker/metadata-action#usage
 base: [deployment, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: an image without the registry that another action put before it is told that stable comes from elsewhere
+scenario: an image that omits stable's registry is promoted, and the report points out the difference
 source: https://github.com/mlibrary/deploy-to-kubernetes (README.md)
 base: [deployment, service, httproute, auto-metrics]
 with:

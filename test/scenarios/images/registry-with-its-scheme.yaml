@@ -1,4 +1,4 @@
-scenario: an image whose registry a login action has printed with https:// is released without it
+scenario: an `https://` prefix on the registry, as a login action prints it, is removed from the image
 source: https://github.com/elgohr/ecr-login-action/issues/12
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a relay that its chart installs as a hook, with an init container of the same image, is released on its patterns of paths
+scenario: a relay installed as a Helm hook, with an init container of the same image and regex paths, is promoted
 source: sentry-kubernetes/charts, charts/sentry/templates/relay/deployment-relay.yaml
 with:
   image: |

@@ -1,4 +1,4 @@
-scenario: the image goes to the app, though a reloader is the first container and no pod may be evicted
+scenario: the image goes to the app when a reloader is the first container and no pod may be evicted
 source: prometheus-community/helm-charts, charts/prometheus-blackbox-exporter/templates/deployment.yaml
 base: [auto-metrics]
 with:

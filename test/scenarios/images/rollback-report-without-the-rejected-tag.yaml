@@ -1,4 +1,4 @@
-scenario: the report of a rollback suggests the rejected tag neither for Helm, nor for a worker, nor for an init container
+scenario: a rollback report does not suggest the failed tag for Helm, a worker or an init container
 source: a Helm release with a worker and a migration, whose new image crashes
 base: [deployment]
 with:

@@ -1,4 +1,4 @@
-scenario: a sample whose image has no tag moves to another repository behind the gateway of Istio
+scenario: a Deployment with an untagged image is promoted to another repository behind an Istio gateway
 source: istio/istio, samples/httpbin/httpbin.yaml
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a server and its worker from one chart and one image, of which the server is released
+scenario: a server that shares its image with a worker is promoted, and the report names the worker
 source: https://github.com/goauthentik/helm/issues/7
 with:
   image: ghcr.io/goauthentik/server:2026.8.2

@@ -1,4 +1,4 @@
-scenario: the words of set image, with a pause for a person after the first weight, end the job there
+scenario: "a `container=image` release with `until: 20` pauses after the first weight and ends the job"
 source: https://github.com/argoproj/argo-rollouts/pull/535
 base: [auto-metrics]
 with:

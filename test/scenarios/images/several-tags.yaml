@@ -1,4 +1,4 @@
-scenario: of the tags that docker/metadata-action prints, the one of the commit is released
+scenario: given the tags from docker/metadata-action, the commit tag is released
 source: https://github.com/docker/metadata-action#outputs
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

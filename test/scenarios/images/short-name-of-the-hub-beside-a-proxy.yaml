@@ -1,4 +1,4 @@
-scenario: an image of Docker Hub in its short form finds the container that has the long one
+scenario: a short Docker Hub image name matches the container that uses the `docker.io/` form
 source: https://github.com/elgohr/Publish-Docker-Github-Action/issues/26
 base: [deployment, service, httproute, auto-metrics]
 with:

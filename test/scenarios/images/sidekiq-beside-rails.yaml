@@ -1,4 +1,4 @@
-scenario: of two containers with the same image none is left behind
+scenario: an image that matches two containers is rejected, and the error suggests `container=image` for each
 source: https://github.com/OperationCode/operationcode_backend/issues/235
 base: [deployment, service, httproute]
 with:

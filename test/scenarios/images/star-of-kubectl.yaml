@@ -1,4 +1,4 @@
-scenario: the star of kubectl set image stands for the one container
+scenario: "`*=image`, as in `kubectl set image`, updates the only container"
 source: https://github.com/kubernetes/kubernetes/pull/25509
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

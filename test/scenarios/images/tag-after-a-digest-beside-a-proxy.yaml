@@ -1,4 +1,4 @@
-scenario: a bad tag finds the container that is pinned by a digest, and goes back
+scenario: a bad tag is matched to the container that is pinned by digest, and is rolled back
 source: https://github.com/fluxcd/flux/issues/3080
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a plan warns of the version that docker/metadata-action prints, given as the image
+scenario: "`command: plan` warns when the version output of docker/metadata-action is given as the image"
 source: https://github.com/docker/metadata-action/issues/46
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: an image with its tag and its digest is released
+scenario: an image with both a tag and a digest is promoted
 source: https://github.com/SAP/jenkins-library/pull/3613
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a tag with the v that the registry does not have goes back, and is named
+scenario: a tag with a `v` prefix that the registry lacks is rolled back, and the report shows ImagePullBackOff
 source: https://github.com/treflehq/trefle-api/pull/380
 base: [deployment, service, httproute, auto-metrics]
 with:

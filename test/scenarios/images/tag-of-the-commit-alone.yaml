@@ -1,4 +1,4 @@
-scenario: a plan warns of the tag of a commit by itself, which could be the name of an image
+scenario: "`command: plan` warns about a bare commit tag, although it is a valid image name"
 source: https://github.com/bcgov/traction/pull/695
 base: [deployment, service, httproute]
 with:

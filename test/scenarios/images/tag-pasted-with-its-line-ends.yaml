@@ -1,4 +1,4 @@
-scenario: a tag that was pasted into a form with two line ends is released
+scenario: an image pasted with two trailing newlines is accepted
 source: https://github.com/stackrox/stackrox/pull/22668
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a tag of the word latest and the commit is one of its own, and not warned of
+scenario: a tag such as `latest-COMMIT` gets no warning about mutable tags
 source: https://github.com/Azure/k8s-deploy/issues/23
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a tag that ends where a commit should be is released as it was pushed, and warned of
+scenario: the truncated tag `sha-` is promoted as given, with a warning
 source: https://github.com/docker/metadata-action/issues/38
 base: [deployment, service, httproute]
 with:

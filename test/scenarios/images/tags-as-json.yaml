@@ -1,4 +1,4 @@
-scenario: the list of tags that toJSON prints over several lines is read
+scenario: a multi-line JSON array of tags from `toJSON` is accepted
 source: https://github.com/docker/metadata-action/issues/164
 base: [deployment, service, httproute]
 with:

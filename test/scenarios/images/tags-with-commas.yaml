@@ -1,4 +1,4 @@
-scenario: of tags that are separated by commas, the one of the commit is released
+scenario: given comma-separated tags, the commit tag is released
 source: https://github.com/devcontainers/ci/issues/235
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a bare image, and a log agent beside the app
+scenario: an image without a container name goes to the app, not to the log agent sidecar
 source: fluent-bit as a sidecar
 base: [deployment, service, httproute]
 ends: promoted completed

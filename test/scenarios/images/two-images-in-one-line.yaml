@@ -1,4 +1,4 @@
-scenario: PHP-FPM and its nginx are released together, in one line
+scenario: PHP-FPM and nginx images given on one line are promoted together
 source: https://github.com/kubernetes/ingress-nginx/issues/2982
 with:
   image: app=ghcr.io/acme/app:2, nginx=ghcr.io/acme/nginx:2

@@ -1,4 +1,4 @@
-scenario: of one image in two registries, the one that the cluster pulls must be named
+scenario: one image in two registries is rejected when the Deployment uses neither of them
 source: https://github.com/TheDarthMole/upswake/pull/255
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a Deployment whose chart has set a variable twice gets a new image
+scenario: a Deployment whose chart sets an env variable twice is promoted
 source: https://github.com/Pyrrha/calcom-helm/pull/70
 base: [auto-metrics]
 with:

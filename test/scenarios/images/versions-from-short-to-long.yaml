@@ -1,4 +1,4 @@
-scenario: of the tags 1, 1.15 and 1.15.0, the whole version is released
+scenario: given the tags `1`, `1.15` and `1.15.0`, the full version is released
 source: https://github.com/openMF/web-app/pull/3865
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: an init container that waits for the job that migrates, of another image
+scenario: a Deployment with an init container that waits for a migration Job is promoted
 source: https://github.com/openfga/helm-charts/pull/99
 base: [deployment, service, httproute]
 users: httproute/web

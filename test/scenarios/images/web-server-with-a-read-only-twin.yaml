@@ -1,4 +1,4 @@
-scenario: a web server is released beside its read-only twin, and the daemon that keeps its image is named
+scenario: a web server with a read-only twin is promoted, and the report names the daemon left on the old image
 source: dagster-io/dagster, helm/dagster/templates/helpers/_deployment-webserver.tpl
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: an image for a container that the Deployment has not
+scenario: an image for a container that does not exist is rejected, and the error suggests the right name
 source: docs/reference/inputs.md
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a kubeconfig of EKS with the authenticator of its first years, which the runner lacks, is told what takes its place
+scenario: an old EKS kubeconfig that needs a missing aws-iam-authenticator is rejected, with a hint to run `update-kubeconfig`
 source: https://github.com/actions/example-aws/pull/2
 base: [deployment-own-registry, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a kubeconfig whose certificate was emptied when its check was switched off is read
+scenario: a kubeconfig with empty `certificate-authority-data` and `insecure-skip-tls-verify` is accepted
 source: https://github.com/janosmiko/lfk/issues/23
 base: [deployment, service, httproute]
 with:

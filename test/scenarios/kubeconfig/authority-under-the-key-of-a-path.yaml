@@ -1,4 +1,4 @@
-scenario: an authority in base64 under the key for a path is told the key for data
+scenario: base64 data under `certificate-authority` is rejected, and the error suggests `certificate-authority-data`
 source: https://github.com/kyma-project/cli/issues/2704
 base: [deployment, service, httproute, auto-metrics]
 with:

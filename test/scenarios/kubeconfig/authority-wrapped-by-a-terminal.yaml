@@ -1,4 +1,4 @@
-scenario: a kubeconfig whose certificate a terminal has wrapped is refused with the line
+scenario: a kubeconfig whose certificate was line-wrapped by a terminal is rejected as unreadable
 source: https://github.com/openshift/origin/issues/15939
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a kubeconfig in base64 that was not copied to its end is told so
+scenario: a truncated base64 kubeconfig is rejected, because it has no context
 source: https://github.com/actions-hub/kubectl/issues/10
 base: [deployment, service, httproute]
 with:

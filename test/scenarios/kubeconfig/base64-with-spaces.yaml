@@ -1,4 +1,4 @@
-scenario: a kubeconfig in base64 whose line ends a form has made spaces is read, and told what it lacks
+scenario: a base64 kubeconfig with spaces for newlines is decoded, and the error names its missing cluster
 source: https://github.com/hgop/syllabus-2020/issues/17
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: where a kubeconfig has two clusters of one name, it is said that the first counts
+scenario: a kubeconfig with two clusters of the same name uses the first and gets a warning
 source: https://github.com/kubernetes-client/python/issues/445
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: what kubectl config view prints has no credentials, and is told the flag that keeps them
+scenario: redacted output of `kubectl config view` is rejected, and the error suggests `--raw`
 source: steebchen/kubectl, README.md
 base: [deployment-own-registry, service, ingress, auto-metrics]
 with:

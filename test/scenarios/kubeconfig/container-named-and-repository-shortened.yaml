@@ -1,4 +1,4 @@
-scenario: a version by git describe, for a container by name and from a shorter repository, is released with the kubeconfig in the home folder
+scenario: a `git describe` tag from a new repository is promoted by container name, using `~/.kube/config`
 source: weters/mondaynightpoker-server, .github/workflows/ci.yaml
 base: [deployment, service, ingress]
 with:

@@ -1,4 +1,4 @@
-scenario: a context as gcloud names it, where the login action named it after the cluster, is told the one that there is
+scenario: a gcloud-style context name that the kubeconfig lacks is rejected, and the error lists the existing context
 source: https://github.com/google-github-actions/get-gke-credentials/issues/86
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: the context that is named is taken, although the current one has lost its user
+scenario: the context named in `context` is used, although the current context refers to a missing user
 source: https://github.com/Azure/k8s-set-context/issues/10
 base: [deployment, service, httproute, auto-metrics]
 with:

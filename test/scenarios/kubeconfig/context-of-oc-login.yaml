@@ -1,4 +1,4 @@
-scenario: the context that oc-login leaves, with slashes and colons in its names, gives the namespace
+scenario: the namespace is read from an oc-login context whose names contain slashes and colons
 source: redhat-actions/oc-login, README.md
 base: [deployment-own-registry, service, auto-metrics]
 with:

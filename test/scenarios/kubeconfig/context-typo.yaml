@@ -1,4 +1,4 @@
-scenario: a context that the kubeconfig has not is refused with those that it has
+scenario: an unknown `context` is rejected, and the error lists the kubeconfig's contexts
 source: https://github.com/Azure/k8s-deploy/issues/118
 base: [deployment, service, httproute]
 with:

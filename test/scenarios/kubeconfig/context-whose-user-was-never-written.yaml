@@ -1,4 +1,4 @@
-scenario: a kubeconfig with cluster and context, whose user gcloud never wrote, is told the user that it lacks
+scenario: a kubeconfig whose context refers to a user that gcloud never wrote is rejected as incomplete
 source: https://github.com/waprin/kubernetes_django_postgres_redis/issues/6
 base: [deployment-own-registry, service, httproute]
 with:

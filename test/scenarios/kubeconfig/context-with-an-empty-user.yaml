@@ -1,4 +1,4 @@
-scenario: a context that was made without a user is told so
+scenario: a context with an empty user gets a warning and is rejected as anonymous
 source: https://github.com/kubernetes/website/issues/15715
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a kubeconfig of EKS names no namespace, and what is missing is told
+scenario: with no namespace in the inputs or the EKS kubeconfig, the Deployment is not found and the release is rejected
 source: https://docs.aws.amazon.com/cli/latest/reference/eks/update-kubeconfig.html
 base: [deployment, service, httproute]
 with:

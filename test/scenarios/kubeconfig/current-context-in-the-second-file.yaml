@@ -1,4 +1,4 @@
-scenario: the current context of the second file counts where the first has an empty one
+scenario: "`current-context` comes from the second KUBECONFIG file when it is empty in the first"
 source: https://github.com/kubernetes-client/python/pull/2187
 base: [deployment, service, httproute, auto-metrics]
 with:

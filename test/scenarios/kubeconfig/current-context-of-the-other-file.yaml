@@ -1,4 +1,4 @@
-scenario: the current context of the first file in KUBECONFIG is found in the second
+scenario: the first KUBECONFIG file's `current-context` may be defined in the second file
 source: https://github.com/doitintl/kube-no-trouble/issues/123
 base: [deployment, service, httproute]
 with:

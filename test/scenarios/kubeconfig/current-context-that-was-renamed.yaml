@@ -1,4 +1,4 @@
-scenario: a current context that the kubeconfig has not is told the one that it has
+scenario: a `current-context` that does not exist is rejected, and the error lists the existing context
 source: https://github.com/kubenav/kubenav/issues/736
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a kubeconfig without a cluster, as kubectl prints it where none is set up
+scenario: the empty kubeconfig that an unconfigured kubectl prints is rejected
 source: https://github.com/element-hq/ess-helm/issues/1041
 base: [deployment, service, httproute]
 with:

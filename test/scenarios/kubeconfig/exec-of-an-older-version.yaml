@@ -1,4 +1,4 @@
-scenario: a kubeconfig with a version of credentials that kubectl no longer takes is used all the same
+scenario: a kubeconfig with a `v1alpha1` exec plugin, which kubectl no longer supports, is accepted
 source: https://github.com/aws/aws-cli/issues/6921
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: the path of a kubeconfig in place of a context is told the input for it
+scenario: a kubeconfig path as `context` is rejected, and the error suggests the input `kubeconfig`
 source: https://github.com/eldadru/ksniff/issues/150
 base: [deployment, service, httproute]
 with:

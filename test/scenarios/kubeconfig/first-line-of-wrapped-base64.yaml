@@ -1,5 +1,4 @@
-scenario: the first line of a kubeconfig in wrapped base64, which is all that a variable of the job kept, is told that it
-  is cut
+scenario: a wrapped base64 kubeconfig that was cut to its first line is rejected
 source: https://github.com/tale/kubectl-action/issues/9
 base: [deployment-own-registry, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: an image and a namespace from the form of a manual run win over the context
+scenario: "`image` and `namespace` from a manual run are used, and override the context's namespace"
 source: 0pens0/cf-mcp-client-sso, .github/workflows/deploy-k8s.yml
 with:
   image: harbor.lab.example/library/chat-client:1.7.0

@@ -1,4 +1,4 @@
-scenario: the variable KUBECONFIG begins with a colon, because a step has appended its file to nothing
+scenario: a KUBECONFIG variable that starts with a colon is accepted
 source: https://github.com/stefanprodan/kube-tools/issues/6
 base: [deployment, service, httproute, auto-metrics]
 with:

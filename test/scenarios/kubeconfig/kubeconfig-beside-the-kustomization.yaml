@@ -1,4 +1,4 @@
-scenario: a kubeconfig in the workspace is read, and the backend of a rendered pair is refused for its disk
+scenario: a kubeconfig in the workspace is read, and a backend with a ReadWriteOnce volume is rejected
 source: 366522695qqcom/silver-telegram, .github/workflows/deploy-k8s.yml
 with:
   deployment: backend

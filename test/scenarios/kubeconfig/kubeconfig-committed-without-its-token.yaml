@@ -1,4 +1,4 @@
-scenario: a kubeconfig of the repository whose user has no credentials is told the token that it lacks
+scenario: a committed kubeconfig without credentials is rejected as anonymous, and the error asks for a token
 source: https://github.com/zlab-jp/kubernetes-resource/pull/46
 base: [deployment, service, httproute, auto-metrics]
 with:

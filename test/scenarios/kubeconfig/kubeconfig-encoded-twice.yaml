@@ -1,4 +1,4 @@
-scenario: a kubeconfig that was put into base64 twice is read, and told what it lacks
+scenario: a kubeconfig encoded in base64 twice is decoded, and is rejected for its missing `server`
 source: https://github.com/robinlieb/terraform-oci-free-tier-kubernetes/pull/21
 base: [deployment, service, httproute, auto-metrics]
 with:

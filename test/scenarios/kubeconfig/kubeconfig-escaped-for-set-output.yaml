@@ -1,4 +1,4 @@
-scenario: a kubeconfig whose line ends were escaped for set-output is refused with the cause
+scenario: a kubeconfig with newlines escaped as `%0A` for set-output is rejected as unreadable
 source: https://github.com/deliverybot/helm/pull/39
 base: [deployment, service, httproute, auto-metrics]
 with:

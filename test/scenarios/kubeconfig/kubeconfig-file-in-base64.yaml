@@ -1,4 +1,4 @@
-scenario: a kubeconfig that a step has written as the provider prints it, in base64 below a heading, is read, and told what it lacks
+scenario: a kubeconfig file with base64 under a heading line is decoded, and is rejected for its missing `server`
 source: https://github.com/linode/linode-cli/issues/247
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a kubeconfig that a step has made and left empty is told so
+scenario: an empty kubeconfig file is rejected
 source: https://github.com/berkeley-dsep-infra/hubploy/pull/62
 base: [deployment, service, httproute]
 with:

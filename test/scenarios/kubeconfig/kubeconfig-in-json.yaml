@@ -1,4 +1,4 @@
-scenario: a kubeconfig that a vault keeps as JSON is read
+scenario: a kubeconfig in JSON is accepted
 source: https://github.com/WyriHaximus/github-action-helm3/issues/69
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: the variable KUBECONFIG holds the secret itself, and is read without being shown
+scenario: a KUBECONFIG variable that holds the content instead of a path is accepted and is not printed
 source: https://github.com/helmfile/helmfile-action/issues/281
 base: [deployment, service, httproute]
 env:

@@ -1,4 +1,4 @@
-scenario: a kubeconfig that a step has written into the workspace is found by the variable for it
+scenario: "`$GITHUB_WORKSPACE` in the `kubeconfig` path is expanded"
 source: https://github.com/steebchen/kubectl/issues/3
 base: [deployment, service, httproute]
 with:

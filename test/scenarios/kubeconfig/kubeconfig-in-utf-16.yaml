@@ -1,4 +1,4 @@
-scenario: a kubeconfig that Windows PowerShell wrote in UTF-16, in base64, is read, and told the context that it has
+scenario: a base64 kubeconfig in PowerShell's UTF-16 is decoded, so the error for an unknown context lists the real one
 source: https://github.com/bitnami/sealed-secrets/issues/1410
 base: [deployment, service, httproute, auto-metrics]
 with:

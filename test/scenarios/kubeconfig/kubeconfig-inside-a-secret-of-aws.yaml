@@ -1,4 +1,4 @@
-scenario: a kubeconfig that is still a value in the JSON of a secret store is refused as none
+scenario: a kubeconfig still wrapped in the JSON of AWS Secrets Manager is rejected
 source: https://github.com/mumoshu/aws-secret-operator/issues/29
 base: [deployment, service, httproute]
 with:

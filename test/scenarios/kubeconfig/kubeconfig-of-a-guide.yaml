@@ -1,4 +1,4 @@
-scenario: a kubeconfig with the placeholders of a guide is told which of them is no address
+scenario: a kubeconfig whose `server` is still a tutorial's placeholder is rejected
 source: https://github.com/kubernetes/kubernetes/issues/69278
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a kubeconfig that a step has written with secrets that are not there names what is empty
+scenario: a kubeconfig built from unset secrets is rejected, and the error names the empty `server`
 source: https://github.com/Azure/setup-kubectl/issues/1
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: the kubeconfig that k3s writes leads to the machine that it is read on, and is told so
+scenario: a k3s kubeconfig that points to 127.0.0.1 is rejected as unreachable, and the error shows that address
 source: https://github.com/actions-hub/kubectl/issues/30
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a kubeconfig that names files of a laptop is refused with how to put them in
+scenario: a minikube kubeconfig that refers to files on a laptop is rejected, and the error suggests `--flatten`
 source: https://github.com/kubernetes/minikube/issues/8995
 base: [deployment, service, httproute]
 with:

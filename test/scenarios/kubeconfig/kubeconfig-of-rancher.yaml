@@ -1,4 +1,4 @@
-scenario: a kubeconfig of Rancher, with its proxy and each node as contexts of their own
+scenario: a Rancher kubeconfig with contexts for its proxy and for each node is accepted
 source: https://github.com/rancher/rancher/issues/19342
 base: [deployment, service, httproute]
 with:

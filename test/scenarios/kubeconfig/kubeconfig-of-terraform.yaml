@@ -1,4 +1,4 @@
-scenario: a kubeconfig between the marks that terraform output prints round it is read
+scenario: a kubeconfig wrapped in the `<<EOT` markers of `terraform output` is accepted
 source: https://github.com/ovh/terraform-provider-ovh/issues/487
 base: [deployment, service, httproute]
 with:

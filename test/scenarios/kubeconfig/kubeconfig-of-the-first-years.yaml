@@ -1,4 +1,4 @@
-scenario: a kubeconfig with the version of the API in its cluster, as the first manuals have it, is read
+scenario: a kubeconfig with the legacy `api-version` field in its cluster is accepted
 source: https://github.com/kubernetes/kubernetes/pull/15585
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: with an empty secret and the kubeconfig of an earlier step, the log says which cluster was asked
+scenario: when an empty `kubeconfig` falls back to an earlier step's KUBECONFIG, the log names the cluster that was used
 source: https://github.com/werf/actions/issues/47
 base: [deployment, service-numeric-target, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a kubeconfig that echo has put on one line is refused with the cause
+scenario: a kubeconfig that `echo` collapsed onto one line is rejected without printing its token
 source: https://github.com/google-github-actions/get-gke-credentials/issues/20
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a kubeconfig that doctl saved with a token, in the workspace, with the context that older guides choose
+scenario: a kubeconfig that doctl saved in the workspace is accepted with an explicit `context`
 source: https://github.com/do-community/example-doctl-action/pull/1
 base: [deployment-own-registry, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a kubeconfig in JSON, whose quotes the shell has eaten in an echo, is read
+scenario: a JSON kubeconfig whose quotes were stripped by the shell is accepted
 source: https://github.com/mamezou-tech/setup-helmfile/issues/23
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a kubeconfig is named with the tilde that the step before wrote it with
+scenario: "`~` in the `kubeconfig` path is expanded"
 source: https://github.com/bitovi/github-actions-deploy-eks-helm/issues/33
 base: [deployment-own-registry, service, ingress, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a kubeconfig that PowerShell wrote with a byte order mark and its line ends is read
+scenario: a kubeconfig from PowerShell with a byte order mark and CRLF line endings is accepted
 source: https://github.com/OpenUnison/openunison-k8s/issues/114
 base: [deployment, service, httproute, auto-metrics]
 with:

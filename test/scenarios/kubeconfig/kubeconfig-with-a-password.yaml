@@ -1,4 +1,4 @@
-scenario: a kubeconfig with a name and a password, which clusters no longer take, is told the token that it needs
+scenario: a kubeconfig with basic authentication is rejected, and the error asks for a token
 source: https://github.com/kubernetes/kubernetes/pull/4517
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a kubeconfig with the login that gcloud wrote before kubectl 1.26 is told the program that took its place
+scenario: a kubeconfig with the removed gcp auth provider is rejected, and the error suggests gke-gcloud-auth-plugin
 source: https://github.com/rajatjindal/kubectl-modify-secret/issues/7
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a kubeconfig with the ID token of an OIDC provider logs in with it
+scenario: a kubeconfig with an OIDC auth provider authenticates with its ID token
 source: https://github.com/coreos/tectonic-forum/issues/80
 base: [deployment, service, httproute]
 with:

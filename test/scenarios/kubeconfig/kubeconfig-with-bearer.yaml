@@ -1,4 +1,4 @@
-scenario: a token with the word Bearer before it in the kubeconfig logs in
+scenario: a kubeconfig token with a `Bearer` prefix is accepted
 source: https://github.com/store2be/pape-rs/pull/60
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a kubeconfig whose line ends are a backslash and an n is read
+scenario: a kubeconfig with a literal `\n` for each newline is accepted
 source: https://github.com/actions/actions-runner-controller/issues/2035
 base: [deployment, service, httproute, auto-metrics]
 with:

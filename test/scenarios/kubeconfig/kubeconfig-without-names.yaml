@@ -1,4 +1,4 @@
-scenario: the kubeconfig that k8s-set-context makes of a service account, with one cluster, one user and no names, is read
+scenario: a kubeconfig from k8s-set-context with one unnamed cluster and one unnamed user is accepted
 source: https://github.com/Azure/k8s-set-context/issues/48
 base: [deployment-own-registry, service, ingress, auto-metrics]
 with:

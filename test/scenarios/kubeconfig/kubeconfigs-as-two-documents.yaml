@@ -1,4 +1,4 @@
-scenario: two kubeconfigs in one secret, with dashes between them, are refused for that
+scenario: two kubeconfigs joined by `---` are rejected when `context` is in the second one
 source: https://github.com/kubernetes/kubectl/issues/1123
 base: [deployment, service, httproute]
 with:

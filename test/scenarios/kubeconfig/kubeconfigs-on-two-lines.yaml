@@ -1,4 +1,4 @@
-scenario: two files of a kubeconfig, each on its line, are merged
+scenario: two kubeconfig paths on separate lines are merged
 source: https://github.com/kubernetes/kubernetes/issues/17658
 base: [deployment, service, httproute]
 with:

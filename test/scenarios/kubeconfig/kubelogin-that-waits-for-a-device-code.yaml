@@ -1,4 +1,4 @@
-scenario: a kubeconfig of AKS that was not converted, on a runner without kubelogin, is told the action that brings it
+scenario: an AKS kubeconfig is rejected on a runner without kubelogin, and the error suggests the use-kubelogin action
 source: https://github.com/Azure/k8s-deploy/issues/282
 base: [deployment-own-registry, service, httproute]
 with:

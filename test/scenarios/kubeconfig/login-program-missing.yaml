@@ -1,4 +1,4 @@
-scenario: a kubeconfig that calls a program which the runner has not says which
+scenario: a kubeconfig whose exec plugin is not installed is rejected, and the error names the program
 source: https://github.com/kodermax/kubectl-aws-eks/issues/17
 base: [deployment, service, httproute]
 with:

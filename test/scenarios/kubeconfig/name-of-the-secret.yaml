@@ -1,4 +1,4 @@
-scenario: the name of the secret in place of its value is told how a workflow writes it
+scenario: a secret's name instead of its value in `kubeconfig` is rejected, and the error shows the `secrets` expression
 source: https://github.com/Azure/k8s-deploy/issues/102
 with:
   image: ghcr.io/acme/web:2

@@ -1,4 +1,4 @@
-scenario: what kustomize built for a branch is released in the namespace that the step before gave the context
+scenario: a Kustomize manifest is released in the namespace of the current context
 source: alex-egorov/hello-cluster, cluster/README.md
 with:
   deployment: web

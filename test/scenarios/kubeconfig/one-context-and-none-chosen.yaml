@@ -1,4 +1,4 @@
-scenario: a kubeconfig with one context, and none that is current, can only mean that one
+scenario: a kubeconfig with one context and no `current-context` uses that context
 source: https://github.com/Azure/k8s-set-context/issues/10
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: where two files in KUBECONFIG call their user alike, the refusal says whose token was taken
+scenario: when two KUBECONFIG files have a user of the same name, the authentication error comes with a warning about it
 source: https://github.com/kubernetes/kubectl/issues/795
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a login program that fails on the profile of a laptop is refused with the cause
+scenario: an exec plugin that fails on a laptop's AWS profile is rejected, and the error mentions the profile
 source: https://github.com/kodermax/kubectl-aws-eks/pull/16
 base: [deployment-own-registry, service, ingress, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a KUBECONFIG below the workspace, by a variable that no shell has filled in, is found
+scenario: an unexpanded `$GITHUB_WORKSPACE` in the KUBECONFIG variable is expanded
 source: https://github.com/stefanprodan/kube-tools/issues/12
 base: [deployment, service-numeric-target, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a rendered file that begins with its Namespace is released by a context that has the name of an ARN
+scenario: a manifest that starts with its Namespace is promoted through a context named by an EKS ARN
 source: albertsuwandhi/cloud-rest-api, .github/workflows/build-deploy-dev.yaml
 with:
   namespace: shop

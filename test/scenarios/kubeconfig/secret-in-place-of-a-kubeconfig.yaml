@@ -1,4 +1,4 @@
-scenario: the Secret of a service account, as azure/k8s-set-context takes it, is no kubeconfig, and is told so
+scenario: a ServiceAccount Secret as `kubeconfig`, as azure/k8s-set-context takes it, is rejected
 source: https://github.com/Azure/k8s-set-context/issues/2
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a server, a token and a certificate as inputs are told the kubeconfig that holds them
+scenario: the unknown inputs `server`, `token` and `ca` are rejected, and the error suggests `kubeconfig`
 source: https://github.com/danielgormly/drone-plugin-kube/issues/10
 base: [deployment, service, httproute]
 with:

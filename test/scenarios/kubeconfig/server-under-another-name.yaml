@@ -1,4 +1,4 @@
-scenario: a kubeconfig with another name for the certificate of its server, and a slash behind the address
+scenario: a kubeconfig with `tls-server-name` and a trailing slash in `server` is accepted
 source: https://github.com/kubernetes/kubernetes/pull/82056
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a token in place of a kubeconfig is told what a kubeconfig is, and is not shown
+scenario: a bare token as `kubeconfig` is rejected without being printed
 source: https://github.com/deliverybot/helm/issues/5
 base: [deployment, service-numeric-target, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a token with a line end behind it in the kubeconfig logs in
+scenario: a kubeconfig token with a trailing newline is accepted
 source: https://github.com/flanksource/mission-control/pull/1205
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a kubeconfig whose token lies in a file that a step has written, with its line end
+scenario: a kubeconfig whose `tokenFile` ends in a newline is accepted
 source: https://github.com/kubernetes-client/java/pull/36
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a token as it stands in its Secret is still in base64, and is told so
+scenario: a token copied from its Secret and still in base64 is rejected, with a hint about base64
 source: https://github.com/ollypom/ee-jenkins/pull/1
 base: [deployment, service, httproute]
 with:

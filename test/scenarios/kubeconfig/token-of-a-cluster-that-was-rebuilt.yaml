@@ -1,4 +1,4 @@
-scenario: a token that the cluster does not know is called so, and no right is asked for
+scenario: a token that the cluster does not recognise is rejected as an authentication error, not as missing RBAC permissions
 source: https://github.com/kubesphere/ks-devops/issues/578
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a token of a service account that was made for a year, which is over, is told that it has expired
+scenario: an expired ServiceAccount token is rejected without a hint about the network
 source: https://github.com/kiwix/kiwix-js-pwa/issues/846
 base: [deployment-own-registry, service, httproute]
 with:

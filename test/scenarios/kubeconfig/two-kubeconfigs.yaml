@@ -1,4 +1,4 @@
-scenario: two files with a colon between them, as in KUBECONFIG, are missed where no step has written them
+scenario: two colon-separated kubeconfig paths are rejected when neither file exists
 source: https://github.com/Azure/k8s-set-context/issues/60
 base: [deployment, service, httproute]
 with:

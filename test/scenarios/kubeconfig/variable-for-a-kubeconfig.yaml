@@ -1,4 +1,4 @@
-scenario: the name of a variable in place of a kubeconfig is told how a workflow writes it
+scenario: a shell variable as `kubeconfig` is rejected, and the error suggests a workflow expression
 source: https://github.com/Azure/k8s-set-context/issues/42
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a variable for the token, which no shell has filled in, is named as the cause
+scenario: a kubeconfig whose token is an unexpanded shell variable is rejected
 source: a kubeconfig written by cat <<'EOF'
 with:
   image: ghcr.io/acme/web:2

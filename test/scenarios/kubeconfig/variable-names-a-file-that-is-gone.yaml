@@ -1,4 +1,4 @@
-scenario: a KUBECONFIG whose file is not there points to the step that logs in
+scenario: a KUBECONFIG variable that names a missing file is rejected, and the error names the variable
 source: https://github.com/WyriHaximus/github-action-helm3/issues/41
 base: [deployment, service-numeric-target, httproute]
 with:

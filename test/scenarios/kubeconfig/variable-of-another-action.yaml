@@ -1,4 +1,4 @@
-scenario: a kubeconfig in the variable that another action reads is told the input for it
+scenario: a kubeconfig that is only in the variable KUBE_CONFIG is rejected, and the error shows how to pass it
 source: https://github.com/actions-hub/kubectl/issues/22
 with:
   image: ghcr.io/acme/web:2

@@ -1,4 +1,4 @@
-scenario: an AuthorizationPolicy that lets only the gateway reach the app holds for the new pods too
+scenario: an AuthorizationPolicy that allows only the gateway is copied for the canary pods
 source: https://github.com/fluxcd/flagger/issues/1237
 base: [deployment, service, httproute]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: an app with the client label that the NetworkPolicy of its subchart asks for
+scenario: an app with the client label that its subchart's NetworkPolicy requires is promoted
 source: bitnami/charts, bitnami/redis/templates/networkpolicy.yaml
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a namespace that is closed but for names, the gateway and the database of the app
+scenario: an app in a default-deny namespace that allows only DNS, the gateway and the database is promoted
 source: kubernetes.io, default policies of a namespace
 base: [deployment, service]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: a chart with a deadline of two minutes and a policy that allows everything is released
+scenario: a chart with an allow-all NetworkPolicy is promoted, and its short `progressDeadlineSeconds` is reported
 source: MaikuMori/helm-charts, charts/gotenberg
 with:
   image: acme/converter:8.33.0

@@ -1,4 +1,4 @@
-scenario: a bad version goes back in a base whose route, rule and policy of Istio are written in older API versions
+scenario: a bad version is rolled back when its Istio route, DestinationRule and policy use older API versions
 source: kubeflow/pipelines, manifests/kustomize/base/installs/multi-user/istio-authorization-config.yaml
 base: [auto-metrics]
 with:

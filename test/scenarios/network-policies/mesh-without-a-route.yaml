@@ -1,4 +1,4 @@
-scenario: an app in a mesh with a policy for its pods, by the number of pods
+scenario: "a meshed app is promoted with `route: replicas` without copying its AuthorizationPolicy"
 source: istio.io, AuthorizationPolicy for a workload
 base: [deployment, service]
 with:

@@ -1,4 +1,4 @@
-scenario: a CiliumNetworkPolicy that lets an app out to some names only holds for the new pods too
+scenario: a CiliumNetworkPolicy that limits egress to some FQDNs is copied for the canary pods
 source: https://github.com/giantswarm/kube-prometheus-stack-app/pull/214
 base: [deployment, service, httproute]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: a server with three ports, which its NetworkPolicy opens by their names, is released
+scenario: a server with three ports, which its NetworkPolicy allows by name, is promoted
 source: dexidp/helm-charts, charts/dex/templates/networkpolicy.yaml
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a base with a NetworkPolicy for each part, of which two name the server among their callers
+scenario: a server is promoted when each component has a NetworkPolicy and two of them list it as a peer
 source: argoproj/argo-cd, manifests/base/repo-server/argocd-repo-server-network-policy.yaml
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a CiliumNetworkPolicy for the app alone is kept for the new pods too
+scenario: a CiliumNetworkPolicy that selects only the app is copied for the canary pods
 source: https://github.com/giantswarm/kube-prometheus-stack-app/pull/214
 base: [deployment, service, httproute]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: a NetworkPolicy that selects by the app's label is kept for the new pods too
+scenario: a NetworkPolicy that selects by the app label also covers the canary pods
 source: https://github.com/ahmetb/kubernetes-network-policy-recipes/issues/77
 base: [deployment, service, httproute]
 users: httproute/web

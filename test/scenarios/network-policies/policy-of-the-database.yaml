@@ -1,4 +1,4 @@
-scenario: a database that lets only the app in lets the new pods in too
+scenario: a database's NetworkPolicy that allows only the app also allows the canary pods
 source: https://github.com/ahmetb/kubernetes-network-policy-recipes/blob/master/02-limit-traffic-to-an-application.md
 base: [deployment, service, httproute]
 ends: promoted completed

@@ -1,4 +1,4 @@
-scenario: a database console whose policy lets in its own pods, labelled clients and the namespace of the controller
+scenario: an app whose NetworkPolicy allows its own pods, labelled clients and the controller's namespace is promoted
 source: https://github.com/bitnami/charts/blob/HEAD/bitnami/phpmyadmin/templates/networkpolicy.yaml
 base: [auto-metrics]
 with:

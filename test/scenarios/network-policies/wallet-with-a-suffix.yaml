@@ -1,4 +1,4 @@
-scenario: an inner service of an overlay with a suffix, closed by a policy, is released by its pods
+scenario: "an internal service with a Kustomize name suffix and a NetworkPolicy is promoted with `route: replicas`"
 source: 2025-demo-01/svc-wallet, k8s/overlays/prod/kustomization.yaml
 base: [auto-metrics]
 with:

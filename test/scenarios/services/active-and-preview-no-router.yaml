@@ -1,4 +1,4 @@
-scenario: blue-green with an active and a preview Service and no router switches the active one
+scenario: a blue-green release with active and preview Services and no router switches the active Service's selector
 source: https://github.com/argoproj/argo-rollouts/issues/2488
 base: [deployment-own-registry, auto-metrics]
 with:

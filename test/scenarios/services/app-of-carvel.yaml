@@ -1,4 +1,4 @@
-scenario: a Deployment and a Service that kapp has made, with its label in their selectors
+scenario: a Deployment and Service with kapp's label in their selectors are promoted
 source: https://github.com/carvel-dev/kapp/issues/753
 base: [deployment]
 users: ingress/web

@@ -1,4 +1,4 @@
-scenario: the live one of a blue and a green Deployment, whose Service is switched by hand
+scenario: the live one of a blue and a green Deployment, whose Service is switched by hand, is promoted
 source: https://github.com/thesandlord/container-orchestration-comparisons/issues/4
 with:
   image: ghcr.io/acme/web:2

@@ -1,4 +1,4 @@
-scenario: a bad version behind a Service with a circuit breaker and retries of Linkerd is found
+scenario: a bad version is rolled back behind a Service with Linkerd's circuit breaker and retries
 source: https://github.com/linkerd/linkerd2/issues/13406
 base: [deployment-own-registry, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a Deployment whose selector says that it is no canary, behind a Service that does not ask
+scenario: 'a Deployment that selects by `canary: "false"` is promoted when its Service does not use that label'
 source: https://github.com/Azure-Samples/holiday-peak-hub/pull/175
 base: [deployment, service, ingress, auto-metrics]
 users: ingress/web

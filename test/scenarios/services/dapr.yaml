@@ -1,4 +1,4 @@
-scenario: the Service that Dapr makes beside the app's own
+scenario: an app is promoted when Dapr has added a second Service for its pods
 source: https://github.com/fluxcd/flagger/issues/1312
 base: [auto-metrics]
 with:

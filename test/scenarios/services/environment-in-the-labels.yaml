@@ -1,4 +1,4 @@
-scenario: an app whose Service selects by its name and its environment
+scenario: an app whose Service selects by app name and environment is promoted
 source: https://github.com/fluxcd/flagger/issues/1227
 base: [deployment]
 users: ingress/web

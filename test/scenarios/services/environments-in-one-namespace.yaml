@@ -1,4 +1,4 @@
-scenario: two environments of one app in a namespace, told apart by a second label of the Service
+scenario: one of two environments in a namespace, which differ only in a second selector label, is promoted
 source: https://github.com/fluxcd/flagger/issues/1227
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: "a front end that its workers find by a headless Service is warned of: the canary is not in it"
+scenario: a frontend that workers discover by a headless Service gets a warning that this Service excludes the canary
 source: grafana/helm-charts, charts/tempo-distributed/templates/query-frontend/service-query-frontend-discovery.yaml
 with:
   image: ghcr.io/acme/web:2

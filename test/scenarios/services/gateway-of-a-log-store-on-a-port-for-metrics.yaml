@@ -1,4 +1,4 @@
-scenario: the gateway of a log store, whose only port has metrics in its name, is released
+scenario: a log gateway whose only port has `metrics` in its name is promoted
 source: https://github.com/grafana/loki/pull/14127
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a Job's pod that the Service gives requests to is refused with what to change
+scenario: a Service that also routes to a Job's pod is rejected, and the error suggests a named `targetPort`
 source: Helm charts that give one set of labels to all
 with:
   image: registry.example/app:2

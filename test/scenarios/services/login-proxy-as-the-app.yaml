@@ -1,4 +1,4 @@
-scenario: a bad version of a login proxy with a port for metrics goes back
+scenario: a bad version of an authentication proxy with a metrics port is rolled back
 source: oauth2-proxy/manifests, helm/oauth2-proxy/templates/deployment.yaml
 base: [auto-metrics]
 with:

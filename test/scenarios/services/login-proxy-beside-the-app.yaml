@@ -1,4 +1,4 @@
-scenario: an app behind an oauth2-proxy in its own pod, to whose port the Service leads
+scenario: an app whose Service targets an oauth2-proxy sidecar is promoted
 source: https://github.com/oauth2-proxy/oauth2-proxy/issues/1436
 base: [deployment, service, httproute]
 users: httproute/web

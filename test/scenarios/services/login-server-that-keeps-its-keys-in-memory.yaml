@@ -1,4 +1,4 @@
-scenario: a part of a chart with one pod, three ports and no route is refused with a way that works for one pod
+scenario: "a single-pod Deployment without a route is rejected, and the error suggests `route: replicas` with `weights: 50`"
 source: https://github.com/argoproj/argo-helm/issues/1986
 with:
   image: ghcr.io/acme/web:2

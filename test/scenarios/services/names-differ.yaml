@@ -1,4 +1,4 @@
-scenario: a Service, a Deployment, a container and a label that all have names of their own
+scenario: a release is promoted when the Service, Deployment, container and label all have different names
 source: https://github.com/fluxcd/flagger/pull/685
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: who has no route hears in the same run that the volume and the strategy are in the way too
+scenario: a missing route, a ReadWriteOnce volume and the Recreate strategy are all reported as errors in one run
 source: bitnami/charts (tomcat) and stefanprodan/podinfo, default values
 with:
   image: registry.example/web:2

@@ -1,4 +1,4 @@
-scenario: no router at all, and no route
+scenario: "a Service without any route is rejected, and the error suggests `route: replicas`"
 source: kubectl create deployment, then kubectl expose --type=LoadBalancer
 base: [deployment, service]
 ends: rejected route-not-found

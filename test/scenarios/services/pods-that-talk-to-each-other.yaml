@@ -1,4 +1,4 @@
-scenario: an app whose pods find each other by a headless Service, and may talk to nobody else
+scenario: an app with a headless Service for peer discovery and a NetworkPolicy for peer traffic is promoted
 source: https://github.com/fluxcd/flagger/issues/1312
 base: [deployment, service]
 users: httproute/web

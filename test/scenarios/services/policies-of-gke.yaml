@@ -1,4 +1,4 @@
-scenario: a Service with a group of endpoints, a health check and a time limit of GKE
+scenario: a Service with a GKE NEG, HealthCheckPolicy and GCPBackendPolicy is promoted
 source: https://github.com/artifact-keeper/artifact-keeper-iac/issues/125
 base: [deployment, service, httproute]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: an app with a port for users and one for its health and metrics
+scenario: an app with one port for users and one for health and metrics is promoted
 source: Spring Boot, with management.server.port
 base: [deployment]
 users: ingress/web

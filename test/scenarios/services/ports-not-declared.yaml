@@ -1,4 +1,4 @@
-scenario: containers that declare no port, behind a Service that knows it
+scenario: containers that declare no ports are promoted behind a Service with a numeric `targetPort`
 source: https://github.com/fluxcd/flagger/issues/351
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web

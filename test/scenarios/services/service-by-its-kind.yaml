@@ -1,4 +1,4 @@
-scenario: a Service is named as for kubectl port-forward
+scenario: "`service: svc/web`, as in `kubectl port-forward`, is accepted"
 source: https://kubernetes.io/docs/tasks/access-application-cluster/port-forward-access-application-cluster/
 base: [deployment, service, httproute]
 with:

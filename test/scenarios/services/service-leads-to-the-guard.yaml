@@ -1,4 +1,4 @@
-scenario: the app is released where the Service leads to the port of a sidecar that guards it
+scenario: an app whose Service targets the port of a proxy sidecar is promoted
 source: prometheus-community/helm-charts, charts/prom-label-proxy/templates/deployment.yaml
 with:
   image: ghcr.io/acme/web:2

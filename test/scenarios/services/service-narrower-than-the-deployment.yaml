@@ -1,4 +1,4 @@
-scenario: an app whose Service selects by one more label than its Deployment is released
+scenario: an app whose Service selects by one more label than its Deployment is promoted
 source: pmint93/helm-charts, charts/metabase/templates/deployment.yaml
 base: [deployment, service, ingress, auto-metrics]
 users: ingress/web

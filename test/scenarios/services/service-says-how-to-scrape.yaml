@@ -1,4 +1,4 @@
-scenario: a bad version is found where the Service, and not the pods, has the annotations for Prometheus
+scenario: a bad version is rolled back when the Prometheus scrape annotations are on the Service instead of the pods
 source: https://github.com/fluxcd/flagger/issues/85
 base: [deployment, service, httproute, auto-metrics]
 with:

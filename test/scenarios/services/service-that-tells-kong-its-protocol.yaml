@@ -1,4 +1,4 @@
-scenario: a Service with the protocol and path for Kong is released
+scenario: a Service with Kong's protocol and path annotations is promoted
 source: https://github.com/Kong/kong-operator/issues/3750
 base: [deployment-own-registry, service, httproute, auto-metrics]
 users: httproute/web

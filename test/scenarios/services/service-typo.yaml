@@ -1,4 +1,4 @@
-scenario: a typo in the name of the Service
+scenario: a typo in `service` is rejected, and the error suggests the existing Service
 source: docs/reference/inputs.md
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a second port of the Service that names nothing in the pods does not hold the release up
+scenario: a Service port whose named `targetPort` no pod declares does not block the release
 source: https://github.com/kubernetes/ingress-nginx/issues/12358
 base: [deployment, service, ingress, auto-metrics]
 users: ingress/web

@@ -1,4 +1,4 @@
-scenario: a chart whose Services select all its pods, and tell them apart by named ports, is released
+scenario: a chart whose Services select all of its pods and separate them only by named ports is promoted
 source: https://github.com/mastodon/mastodon/issues/19703
 with:
   image: registry.example/web:2

@@ -1,4 +1,4 @@
-scenario: an app that mounts the time zone of its node and has no route is told how to go on
+scenario: "an app with a hostPath time zone mount and no route is rejected, and the error suggests `route: replicas`"
 source: Ahoo-Wang/CoSky, k8s/deployment/cosky.yml
 base: [deployment, service]
 ends: rejected route-not-found

@@ -1,4 +1,4 @@
-scenario: an app with two Services and no route is not taken for a queue worker
+scenario: an app with two Services and no route is rejected as ambiguous instead of being treated as a queue worker
 source: GoogleCloudPlatform/microservices-demo, kustomize build
 base: [deployment-own-registry, service-unnamed-port]
 ends: rejected ambiguous-service

@@ -1,4 +1,4 @@
-scenario: the version in the Service's selector
+scenario: an app whose Service selects by a version label is promoted
 source: kubernetes.io, a Service switched by hand between versions
 base: [deployment, service, httproute]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: a remote cluster of a mesh, which does not know VirtualServices, is told so and what else splits
+scenario: "a VirtualService in `route` is rejected on a cluster without that CRD, and the error suggests `route: replicas`"
 source: https://github.com/argoproj/argo-rollouts/issues/1410
 with:
   image: registry.example/helloworld:2

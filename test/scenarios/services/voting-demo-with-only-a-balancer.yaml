@@ -1,4 +1,4 @@
-scenario: a demo with one pod behind a load balancer and no route is told the split by pods
+scenario: "a single pod behind a LoadBalancer with no route is rejected, and the error suggests `route: replicas`"
 source: BuoyantIO/emojivoto, kustomize/deployment/web.yml
 with:
   image: buoyantio/emojivoto-web:v9

@@ -1,4 +1,4 @@
-scenario: an app in an ambient mesh, whose Service uses a waypoint
+scenario: an app in an ambient mesh whose Service uses a waypoint is promoted
 source: https://github.com/fluxcd/flagger/issues/1822
 base: [deployment, service, httproute]
 users: httproute/web

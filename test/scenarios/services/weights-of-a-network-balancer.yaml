@@ -1,4 +1,4 @@
-scenario: a Service with weights for a network load balancer is refused with the split by pods
+scenario: "a Service with NLB weight annotations has no supported route, and the error suggests `route: replicas`"
 source: https://github.com/kubernetes-sigs/aws-load-balancer-controller/pull/4455
 base: [deployment]
 ends: rejected route-not-found

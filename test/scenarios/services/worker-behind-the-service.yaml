@@ -1,4 +1,4 @@
-scenario: a worker Deployment that the Service sends requests to is refused with what to change
+scenario: a Service that also routes to a worker Deployment's pods is rejected
 source: Rails and Django charts, one set of labels for web and worker
 with:
   image: ghcr.io/acme/app:2

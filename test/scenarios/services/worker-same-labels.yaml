@@ -1,4 +1,4 @@
-scenario: a worker Deployment with the labels of the web one, whose pods have no port
+scenario: a portless worker that matches the Service's selector is accepted, and the report shows how to update its image
 source: Rails and Django charts, one set of labels for web and worker
 with:
   image: ghcr.io/acme/app:2

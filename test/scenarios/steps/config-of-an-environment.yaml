@@ -1,4 +1,4 @@
-scenario: a config file of its own for each environment is read by its path
+scenario: a per-environment config file is read from the path in `config`
 source: https://docs.github.com/actions/managing-workflow-runs-and-deployments/managing-deployments/managing-environments-for-deployment
 base: [deployment, service, httproute]
 with:

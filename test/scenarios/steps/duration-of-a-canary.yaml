@@ -1,4 +1,4 @@
-scenario: a duration as kubectl prints it of a Canary is read
+scenario: "`interval: 0m3s`, as kubectl prints a Flagger Canary's durations, is accepted"
 source: https://docs.flagger.app/usage/how-it-works
 base: [deployment, service, httproute, auto-metrics]
 with:

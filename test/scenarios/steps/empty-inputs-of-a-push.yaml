@@ -1,4 +1,4 @@
-scenario: inputs that a push does not have are empty, and take their defaults
+scenario: inputs that are empty on a push event use their defaults
 source: https://github.com/scality/metalk8s/pull/4548
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: an environment that only names where the release goes needs no config file
+scenario: "`environment` is accepted without a config file"
 source: https://github.com/loilo-inc/actions-deploy-cage (README.md)
 base: [deployment, service, httproute]
 with:

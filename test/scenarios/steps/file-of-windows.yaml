@@ -1,4 +1,4 @@
-scenario: a config file called canary.yaml, with Windows line ends and quotes, is read
+scenario: a config file named canary.yaml with a byte order mark and CRLF line endings is accepted
 source: the settings of Notepad
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a gate before the promotion that nobody opens says how to open it, and goes back
+scenario: an approval that never comes is rolled back at `approval-timeout`, and the log shows how to resume
 source: https://github.com/fluxcd/flagger/issues/1344
 base: [deployment, service, httproute, auto-metrics]
 with:

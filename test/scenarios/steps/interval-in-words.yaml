@@ -1,4 +1,4 @@
-scenario: an interval in words is read
+scenario: "`interval: 3 seconds` is accepted"
 source: a form of workflow_dispatch with a text field
 base: [deployment, service, httproute]
 with:

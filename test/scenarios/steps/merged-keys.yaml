@@ -1,4 +1,4 @@
-scenario: a config file that repeats its steps and metrics by anchors and merged keys is read
+scenario: a config file that uses YAML anchors and merge keys for steps and metrics is accepted
 source: https://yaml.org/type/merge.html
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a duration of two units is read as Go and kubectl read it
+scenario: a duration with two units, such as `1m30s`, is accepted
 source: https://pkg.go.dev/time#ParseDuration
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: numbers in quotes in the config file are numbers
+scenario: quoted numbers in the config file are read as numbers
 source: https://github.com/Azure/k8s-deploy/issues/155
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a Deployment that somebody has paused is told how to resume it
+scenario: a paused Deployment is rejected, and the error suggests `rollout resume`
 source: https://github.com/kubernetes/website/issues/28884
 base: [deployment, service, httproute]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: ten weights up to all of the traffic are ten steps
+scenario: a release with ten weights from 10 to 100 is promoted
 source: https://argo-rollouts.readthedocs.io/en/stable/features/canary/
 base: [deployment, service, httproute, auto-metrics]
 with:

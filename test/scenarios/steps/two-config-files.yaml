@@ -1,4 +1,4 @@
-scenario: of canary.yml and canary.yaml the first is read, and the log says so
+scenario: when both canary.yml and canary.yaml exist, the first is read and the second gets a warning
 source: a repository in which two people wrote one
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: weights that end at 100 are judged up to there
+scenario: a release whose weights end at 100 is promoted
 source: https://github.com/fluxcd/flagger/issues/826
 base: [deployment, service, httproute, auto-metrics]
 with:

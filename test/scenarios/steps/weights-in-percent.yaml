@@ -1,4 +1,4 @@
-scenario: weights with their percent signs are weights
+scenario: weights with percent signs are accepted
 source: docs/reference/inputs.md, "share of the traffic in percent", typed into a form of workflow_dispatch
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a chart that is rendered again, with a file mode in octal that the cluster has in decimal, changes nothing
+scenario: a re-rendered chart with an octal file mode, which the cluster stores in decimal, ends as unchanged
 source: https://github.com/arnarg/nixidy/issues/13
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a gateway from the chart of Istio, whose image is the word auto, gets more memory by a manifest
+scenario: "a manifest that raises the memory of an Istio gateway with `image: auto` is promoted"
 source: istio/istio, manifests/charts/gateway/templates/deployment.yaml
 with:
   manifest: rendered.yaml

@@ -1,4 +1,4 @@
-scenario: what helm template prints, with its comments, a hook that migrates and the pod that tests
+scenario: "`helm template` output with comments, a migration hook and a test pod is promoted, and the report names the Job"
 source: helm create web; helm template shop ./web > web.yaml
 with:
   image: ghcr.io/acme/web:2

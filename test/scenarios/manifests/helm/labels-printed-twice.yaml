@@ -1,4 +1,4 @@
-scenario: a chart that prints the same labels twice, which Helm installs, is released
+scenario: a rendered chart with duplicate labels, which Helm accepts, is promoted
 source: https://github.com/zitadel/zitadel-charts/issues/341
 base: [auto-metrics]
 with:

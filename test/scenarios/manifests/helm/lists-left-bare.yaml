@@ -1,4 +1,4 @@
-scenario: a chart that prints volumes and mounts with nothing behind them is released
+scenario: a rendered chart with empty `volumes` and `volumeMounts` keys is promoted
 source: https://github.com/prometheus-community/helm-charts/issues/5492
 base: [auto-metrics]
 with:

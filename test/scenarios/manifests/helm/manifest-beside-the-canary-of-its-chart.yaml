@@ -1,4 +1,4 @@
-scenario: with a manifest, `canary-deployment` is not advised without saying that it needs `image`
+scenario: when `manifest` is set, an error that suggests `canary-deployment` also says that it needs `image`
 source: gruntwork-io/helm-kubernetes-services (k8s-service), canary.enabled
 base: [deployment-own-registry]
 with:

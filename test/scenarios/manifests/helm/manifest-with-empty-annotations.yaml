@@ -1,4 +1,4 @@
-scenario: a chart that prints annotations without any is released, and not called a way back
+scenario: a rendered chart with an empty `annotations` key is promoted, and is not described as a rollback
 source: https://github.com/bitnami/charts/tree/main/bitnami/influxdb
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a rendered chart with an empty envFrom, a variable that it overrides and a Job for migrations is released
+scenario: a rendered chart with an empty `envFrom`, an overridden env variable and a migration Job is promoted
 source: BerriAI/litellm, deploy/charts/litellm-helm/templates/deployment.yaml
 with:
   manifest: rendered.yaml

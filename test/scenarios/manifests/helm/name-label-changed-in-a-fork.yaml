@@ -1,4 +1,4 @@
-scenario: "a manifest whose chart got another name is refused: the selector cannot be changed"
+scenario: a manifest from a renamed chart is rejected, because it changes the immutable selector
 source: https://github.com/Azure/k8s-deploy/issues/305
 with:
   manifest: baked.yaml

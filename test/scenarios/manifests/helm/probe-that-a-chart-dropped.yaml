@@ -1,4 +1,4 @@
-scenario: a manifest that has lost the readiness probe of the running pods is released with a warning
+scenario: a manifest that drops stable's readiness probe is promoted with a warning
 source: https://github.com/qdrant/qdrant-helm/issues/250
 base: [deployment, service, httproute, auto-metrics]
 with:

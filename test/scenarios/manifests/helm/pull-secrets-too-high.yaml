@@ -1,4 +1,4 @@
-scenario: a chart that prints the pull secrets beside the pod template is warned of that field
+scenario: a rendered chart with `imagePullSecrets` outside the pod template gets a warning
 source: https://github.com/sourcegraph/deploy-sourcegraph-helm/pull/36
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: what Helm 4 prints of a chart from a registry, with two lines about the pull before it, is released
+scenario: Helm 4 output that starts with `Pulled:` and `Digest:` lines is promoted
 source: https://github.com/alchemy-run/alchemy/pull/1042
 base: [auto-metrics]
 with:

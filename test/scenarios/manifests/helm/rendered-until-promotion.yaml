@@ -1,4 +1,4 @@
-scenario: a rendered chart with a web server and a scheduler stops at the promotion, which helm upgrade is to make
+scenario: "a rendered chart with a web server and a scheduler pauses at `until: promotion`, for `helm upgrade` to finish"
 source: apache/airflow, chart/templates/webserver/webserver-deployment.yaml
 base: [auto-metrics]
 with:

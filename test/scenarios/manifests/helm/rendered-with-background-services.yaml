@@ -1,4 +1,4 @@
-scenario: a rendered chart with a second Deployment for background work releases the server and names the other
+scenario: the server of a rendered chart is promoted, and the report names the background Deployment that is not released
 source: PrefectHQ/prefect-helm, charts/prefect-server/templates/deployment.yaml
 base: [auto-metrics]
 with:

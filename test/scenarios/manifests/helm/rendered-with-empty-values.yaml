@@ -1,4 +1,4 @@
-scenario: a chart that prints empty values, rendered again with the same image, changes nothing
+scenario: a chart with empty values, re-rendered with the same image, ends as unchanged
 source: prometheus-community/helm-charts, charts/prometheus-pushgateway/templates/deployment.yaml
 with:
   manifest: rendered.yaml

@@ -1,4 +1,4 @@
-scenario: a bad version from a chart that prints its Secret, checksums and shell commands goes back, and shows no password
+scenario: a bad version from a chart that includes its Secret is rolled back without printing the password
 source: apache/superset, helm/superset/templates/deployment.yaml
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a chart rendered without the name of its release is refused, and makes no second Deployment
+scenario: a chart rendered with Helm's placeholder `release-name` is rejected instead of creating a second Deployment
 source: https://github.com/external-secrets/kubernetes-external-secrets/issues/572
 base: [auto-metrics]
 with:

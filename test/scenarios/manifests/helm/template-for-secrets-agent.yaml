@@ -1,4 +1,4 @@
-scenario: a rendered chart that keeps a template for the agent of Vault in an annotation is released
+scenario: a rendered chart with a Vault Agent template in an annotation is promoted
 source: https://github.com/hashicorp/vault-k8s/issues/68
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: what kustomize built for a server of WebSockets is released, and what its affinity does is said
+scenario: a WebSocket server built by Kustomize is promoted, and the report explains its session affinity
 source: BananoCoin/boompow, .github/workflows/ci.yml
 with:
   manifest: ./kubernetes/built.yaml

@@ -1,4 +1,4 @@
-scenario: a commit in the commonLabels of Kustomize changes the selector, and is refused with the cause
+scenario: a commit hash in Kustomize's `commonLabels` is rejected, because it changes the selector
 source: https://github.com/kubeflow/community-distribution/issues/1131
 base: [deployment, service, httproute]
 with:

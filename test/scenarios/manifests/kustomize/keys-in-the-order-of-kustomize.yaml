@@ -1,4 +1,4 @@
-scenario: a bad image finds its container where kustomize has sorted the keys, and goes back
+scenario: a bad image is matched to its container in a manifest with keys sorted by Kustomize, and is rolled back
 source: https://github.com/microsoft/azure-pipelines-tasks/issues/11517
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a null that kustomize has made a text, outside of the template, is named and holds nothing up
+scenario: a `"null"` that Kustomize quoted in `strategy` is reported and does not block the release
 source: https://github.com/GoogleContainerTools/config-sync/issues/1198
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: an overlay whose patch names a generated ConfigMap without its hash is refused with the one that exists
+scenario: a reference to a generated ConfigMap without its hash is rejected, and the error suggests the existing name
 source: https://github.com/kubernetes-sigs/kustomize/issues/2609
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a ConfigMap whose name kustomize did not prefix in the template is refused with the name that exists
+scenario: a ConfigMap reference that Kustomize did not prefix is rejected, and the error suggests the existing name
 source: https://github.com/kubernetes-sigs/kustomize/issues/924
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a manifest that reads one more key of the Secret that fills its environment is released
+scenario: a manifest that reads one more key from an existing Secret is promoted
 source: https://github.com/fluxcd/flagger/issues/658
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a manifest whose pods name their account without the prefix that it got is refused
+scenario: a manifest whose `serviceAccountName` lacks the name prefix is rejected, because the ServiceAccount is not found
 source: https://github.com/kubernetes-sigs/kustomize/issues/2559
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a file without the ServiceAccount that the pods have now is warned of
+scenario: a manifest that omits stable's ServiceAccount gets a warning
 source: https://github.com/doitintl/kubeip/issues/35
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a file that never changes, after which the workflow restarted the pods, is compared by digest
+scenario: an unchanged manifest with `latest` is compared by digest and ends as unchanged, even after `rollout restart`
 source: 5afe/safe-client-gateway, .github/workflows/deploy-k8s.yml
 with:
   deployment: web

@@ -1,4 +1,4 @@
-scenario: a back end is released from a file with its front, a CPU limit as a number and an autoscaler of a removed API
+scenario: a backend is promoted from a file that also has its frontend, a numeric CPU limit and an HPA of a removed API
 source: Azure-Samples/azure-voting-app-redis, azure-vote-all-in-one-redis.yaml
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a bare envFrom and optional keys of a Secret that does not exist are released
+scenario: a manifest with an empty `envFrom` and optional keys of a missing Secret is promoted
 source: https://github.com/kubernetes-sigs/aws-ebs-csi-driver/issues/1629
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: blue-green from a file with a second Ingress, which leads elsewhere and is not spoken of
+scenario: a blue-green release is promoted without mentioning a second Ingress that routes to another Service
 source: https://github.com/Azure/k8s-deploy/issues/63
 base: [deployment, service-numeric-target, ingress]
 with:

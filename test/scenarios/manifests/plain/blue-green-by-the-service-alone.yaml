@@ -1,4 +1,4 @@
-scenario: blue-green with nothing but a Service switches its selector
+scenario: a blue-green release with only a Service switches the Service's selector
 source: https://github.com/Azure/k8s-deploy/pull/283
 with:
   manifest: nginx.yaml

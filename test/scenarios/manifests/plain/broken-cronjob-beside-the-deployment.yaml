@@ -1,4 +1,4 @@
-scenario: a CronJob without an image does not hold up the Deployment beside it, and is named as not released
+scenario: a CronJob without an image in the manifest does not block the Deployment, and is reported as not released
 source: https://github.com/Azure/k8s-deploy/issues/227
 base: [deployment, service, httproute, auto-metrics]
 with:

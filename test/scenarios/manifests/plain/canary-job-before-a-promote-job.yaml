@@ -1,4 +1,4 @@
-scenario: a manifest goes to a fifth of the pods, and the job ends there for a second one that promotes
+scenario: "a manifest release with `route: replicas` and `until: 20` pauses at 20%, so that a later job can promote it"
 source: https://github.com/Azure/k8s-deploy/issues/240
 base: [deployment]
 with:

@@ -1,4 +1,4 @@
-scenario: a rendering whose only news is in a ConfigMap of the same name is told that the pods read the old content
+scenario: a manifest that changes only a ConfigMap and its checksum gets a warning that the pods read the old content
 source: gimlet-io/onechart, helm template with another value in vars
 with:
   manifest: web.yaml

@@ -1,4 +1,4 @@
-scenario: a console is released from a file with two Deployments, an empty Secret and an empty ConfigMap
+scenario: a dashboard is promoted from a file with two Deployments, an empty Secret and an empty ConfigMap
 source: kubernetes/dashboard, aio/deploy/recommended.yaml
 with:
   manifest: recommended.yaml

@@ -1,4 +1,4 @@
-scenario: a container that the manifest renames gets its image by the new name, and the one that goes is named
+scenario: a container renamed in the manifest gets its image by the new name, and the report names the removed one
 source: https://github.com/GoogleCloudPlatform/bank-of-anthos/pull/1046
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: the only container of a manifest has no image, and gets the one of the build
+scenario: a manifest's only container has no `image` key and gets the image from the input
 source: https://github.com/microsoft/azure-pipelines-tasks/issues/14216
 base: [deployment-own-registry, service, ingress, auto-metrics]
 with:

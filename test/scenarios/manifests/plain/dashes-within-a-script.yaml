@@ -1,4 +1,4 @@
-scenario: dashes within the script of a ConfigMap do not split the manifest
+scenario: "`---` inside a ConfigMap's script does not split the manifest"
 source: https://github.com/rancher/fleet/issues/5443
 base: [auto-metrics]
 with:

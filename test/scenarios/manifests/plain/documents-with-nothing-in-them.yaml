@@ -1,4 +1,4 @@
-scenario: doubled dashes and documents of nothing but a comment do not disturb a bad version being found
+scenario: a bad version is rolled back when its manifest has empty and comment-only documents
 source: https://github.com/castai/egressd/pull/110
 base: [deployment, service, httproute, auto-metrics]
 with:

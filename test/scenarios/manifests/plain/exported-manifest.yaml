@@ -1,4 +1,4 @@
-scenario: what kubectl get -o yaml prints is a manifest
+scenario: the output of `kubectl get -o yaml` is accepted as a manifest
 source: https://github.com/kubernetes/kubernetes/issues/33241
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: an expression of GitHub that nothing fills in is not released in silence
+scenario: an unexpanded GitHub expression in an env value gets a warning
 source: manifests that a workflow applies as they are
 base: [deployment, service, httproute]
 with:

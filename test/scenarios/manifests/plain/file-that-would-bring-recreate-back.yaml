@@ -1,4 +1,4 @@
-scenario: nobody is told to apply the strategy for which the next release would be refused
+scenario: "a manifest with `strategy: Recreate` gets no advice to apply it, because the next release would be rejected"
 source: bjw-s-labs/helm-charts (app-template), default values, after the patch that the refusal names
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a first release into a namespace that does not exist is told to create it
+scenario: a first release into a missing namespace is rejected, and the error suggests `create namespace`
 source: https://github.com/qazz92/kubectl/issues/1
 with:
   manifest: deployment.yaml

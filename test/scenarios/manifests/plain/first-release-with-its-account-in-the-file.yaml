@@ -1,4 +1,4 @@
-scenario: a first release whose ServiceAccount stands in the file is told to apply it
+scenario: a first release whose ServiceAccount exists only in the manifest is rejected, with a hint to apply it
 source: helm create, default values
 with:
   manifest: web.yaml

@@ -1,4 +1,4 @@
-scenario: the very first release, of which nothing is in the cluster yet
+scenario: a first release into an empty namespace is promoted
 source: https://github.com/Azure/k8s-deploy/issues/40
 with:
   manifest: manifests/front.yml

@@ -1,4 +1,4 @@
-scenario: the first run of a starter workflow makes the Deployment behind a load balancer that has no pods yet
+scenario: a starter workflow's first run creates the Deployment behind a LoadBalancer Service that has no pods yet
 source: actions/starter-workflows, deployments/ibm.yml
 base: [service, auto-metrics]
 with:

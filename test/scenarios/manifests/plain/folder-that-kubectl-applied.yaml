@@ -1,4 +1,4 @@
-scenario: the folder that kubectl applied is refused with the file in it that has the Deployment
+scenario: a directory as `manifest` is rejected, and the error names the file in it that has the Deployment
 source: AdebayoEmmanuel/inventory-service, .github/workflows/deploy-k8s.yml
 with:
   deployment: stock

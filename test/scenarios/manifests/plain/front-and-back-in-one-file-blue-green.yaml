@@ -1,4 +1,4 @@
-scenario: of a file with a front end and a back end, the one with the image goes blue-green
+scenario: in a file with a frontend and a backend, the Deployment that matches `image` gets the blue-green release
 source: https://github.com/Azure/k8s-deploy/issues/234
 base: [deployment, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: two images without the names of their containers go to those that have their repositories
+scenario: two images without container names are matched to their containers by repository
 source: https://github.com/microsoft/azure-pipelines-tasks/issues/12064
 base: [deployment, service, ingress, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: an init container that the manifest moves to latest while image sets the app is named in a warning
+scenario: an init container that the manifest moves to `latest` gets a warning when `image` sets only the app
 source: a Deployment file with one placeholder tag for the app and its migration
 base: [deployment, service, httproute]
 with:

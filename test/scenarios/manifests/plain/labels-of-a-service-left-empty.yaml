@@ -1,4 +1,4 @@
-scenario: a manifest whose Service has a key for labels and none below it is released without a word about it
+scenario: a manifest whose Service has an empty `labels` key is promoted without a warning about it
 source: https://github.com/nginx/kubernetes-ingress/issues/885
 with:
   manifest: ngtest.yaml

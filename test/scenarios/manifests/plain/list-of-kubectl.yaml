@@ -1,4 +1,4 @@
-scenario: a List with the Deployment and its Service is a manifest
+scenario: a `List` with the Deployment and its Service is accepted as a manifest
 source: kubectl get deployment,service -o yaml
 base: [deployment, service, httproute]
 with:

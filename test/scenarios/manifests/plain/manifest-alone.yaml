@@ -1,4 +1,4 @@
-scenario: a manifest with one Deployment needs no name beside it
+scenario: a manifest with one Deployment does not need the input `deployment`
 source: kubectl apply -f
 base: [deployment, service, httproute]
 with:

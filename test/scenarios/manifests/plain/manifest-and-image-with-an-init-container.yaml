@@ -1,4 +1,4 @@
-scenario: an init container that keeps the old tag of the released repository is named with a manifest too
+scenario: with `manifest` and `image`, an init container that keeps the old tag gets a warning
 source: bitnami/charts (apache), helm template
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

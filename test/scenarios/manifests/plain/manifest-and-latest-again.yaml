@@ -1,4 +1,4 @@
-scenario: a manifest that is the same, with latest again, is compared by digest
+scenario: an unchanged manifest with `image` set to `latest` again is compared by digest and ends as unchanged
 source: https://github.com/Azure/k8s-deploy/issues/314
 with:
   manifest: k8s/deployment.yaml

@@ -1,4 +1,4 @@
-scenario: the one file of a block of manifests, with nothing but the namespace beside it
+scenario: "`manifest` as a one-line YAML block is promoted with only `namespace` set"
 source: https://github.com/Azure/k8s-deploy/issues/244
 with:
   namespace: shop

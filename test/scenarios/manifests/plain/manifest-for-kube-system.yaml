@@ -1,4 +1,4 @@
-scenario: a manifest for kube-system, with a token Secret, is released there
+scenario: a manifest for kube-system that includes a token Secret is promoted in that namespace
 source: kubernetes-sigs/headlamp, kubernetes-headlamp.yaml
 with:
   manifest: headlamp.yaml

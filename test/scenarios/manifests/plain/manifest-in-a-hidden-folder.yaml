@@ -1,4 +1,4 @@
-scenario: a manifest in a hidden folder, whose app has only a load balancer, is told to go by pods
+scenario: "a manifest in a hidden directory, for an app with only a LoadBalancer, is rejected with a hint to use `route: replicas`"
 source: https://github.com/Azure/k8s-deploy/issues/256
 with:
   manifest: .k8s/test-deployment.yml

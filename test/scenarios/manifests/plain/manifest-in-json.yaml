@@ -1,4 +1,4 @@
-scenario: what kubectl get -o json prints is a manifest
+scenario: the output of `kubectl get -o json` is accepted as a manifest
 source: kubectl get deployment web -o json > web.json
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a manifest that raises the version label by which the subset selects is refused with the DestinationRule
+scenario: a manifest that changes the `version` label of an Istio subset is rejected, and the error names the DestinationRule
 source: https://memo.mx/posts/istio-virtualservices-production
 base: [deployment-own-registry, service-numeric-target]
 with:

@@ -1,4 +1,4 @@
-scenario: what kubectl create deployment prints with a dry run is a manifest
+scenario: the output of `kubectl create deployment --dry-run` is accepted as a manifest
 source: https://github.com/jpetazzo/container.training/pull/684
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: what Quarkus generates, with its version in the labels and the time of the build, needs no image
+scenario: a Quarkus manifest with version labels and a build timestamp is promoted without `image`
 source: https://github.com/quarkusio/quarkus/pull/7501
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a manifest from Windows, with its mark and its line ends, is released
+scenario: a manifest with a byte order mark and CRLF line endings is promoted
 source: https://learn.microsoft.com/powershell/module/microsoft.powershell.core/about/about_character_encoding
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a manifest with a new image and a new target of its autoscaler says that the autoscaler is not released
+scenario: a manifest that changes the image and the HPA is promoted, and the HPA is reported as not released
 source: https://github.com/argoproj/argo-rollouts/issues/4380
 base: [deployment, service, httproute, auto-metrics]
 with:

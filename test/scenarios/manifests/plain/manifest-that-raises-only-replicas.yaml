@@ -1,4 +1,4 @@
-scenario: a manifest that changes only the number of pods is unchanged, and says what was not applied
+scenario: a manifest that changes only `replicas` ends as unchanged, and the field is reported as not applied
 source: https://github.com/fluxcd/flagger/issues/1157
 base: [deployment, service-numeric-target, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: an image goes to the container of its repository in a manifest too
+scenario: an image goes to the manifest's container with the same repository, not to its exporter sidecar
 source: https://github.com/bitnami/charts/tree/main/bitnami/matomo
 base: [deployment, service, httproute]
 with:

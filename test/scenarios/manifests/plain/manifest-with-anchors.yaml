@@ -1,4 +1,4 @@
-scenario: a manifest that repeats its labels and its probe by anchors is released
+scenario: a manifest that uses YAML anchors for its labels and probe is promoted
 source: https://github.com/fluxcd/helm-controller/issues/372
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a file with a Certificate, the Deployment, its Service and its Ingress, and dashes at both ends
+scenario: a file with a Certificate, Deployment, Service and Ingress, and `---` at both ends, is promoted
 source: https://github.com/Azure/k8s-deploy/issues/447
 base: [deployment, service, ingress, auto-metrics]
 with:

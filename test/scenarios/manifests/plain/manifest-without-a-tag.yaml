@@ -1,4 +1,4 @@
-scenario: a manifest whose image has no tag gets the one of the build
+scenario: an untagged image in the manifest gets the tag from `image`
 source: https://github.com/Azure/k8s-deploy/issues/30
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: what Draft makes for AKS, with an empty ConfigMap, halves as quantities and hostNetwork written as false, is released
+scenario: "a Draft manifest for AKS with an empty ConfigMap, fractional quantities and `hostNetwork: false` is promoted"
 source: Azure/draft, template/deployments/manifests/manifests/deployment.yaml
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a limit of memory with the m of processors, with which no container starts, is warned of
+scenario: a memory limit in millibytes is reported, and the plan predicts a rollback and suggests `512Mi`
 source: https://github.com/RHEnVision/provisioning-backend/pull/580
 base: [deployment, service, httproute, auto-metrics]
 with:

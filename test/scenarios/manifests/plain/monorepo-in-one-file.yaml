@@ -1,4 +1,4 @@
-scenario: of three Deployments of a monorepo in one file the one that is named is released
+scenario: in a file with three Deployments, the one named in `deployment` is promoted
 source: kustomize build deploy/ of a monorepo with one image for all
 with:
   image: ghcr.io/acme/shop:2

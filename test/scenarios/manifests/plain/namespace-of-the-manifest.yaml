@@ -1,4 +1,4 @@
-scenario: the namespace that a manifest names does not choose where the release goes, and is told the input that does
+scenario: a manifest's namespace does not set the target, so a mismatch is rejected and the error suggests `namespace`
 source: https://github.com/Azure/k8s-deploy/issues/163
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: the first release to a new cluster makes the Deployment, and names the Service that it does not make
+scenario: a first release to an empty cluster creates the Deployment, and reports that the Service is not created
 source: https://github.com/chanduusc/prismacloud-demo/pull/91
 with:
   manifest: eks-deployment.yml

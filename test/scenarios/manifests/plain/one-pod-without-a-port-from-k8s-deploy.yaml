@@ -1,4 +1,4 @@
-scenario: a file without replicas or ports and an image beside it, as k8s-deploy has them, are released by pods
+scenario: "a k8s-deploy manifest without replicas or ports is promoted with `image` and `route: replicas`"
 source: AceHardwareTest/safe-settings, .github/workflows/deploy-k8s.yml
 with:
   image: docker.io/acme/settings:0.1.0-rc.30

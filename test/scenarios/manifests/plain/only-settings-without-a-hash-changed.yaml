@@ -1,4 +1,4 @@
-scenario: a manifest in which only a ConfigMap without a hash has changed releases nothing, and says so
+scenario: a manifest that changes only a ConfigMap without a hash suffix ends as unchanged, and the report names it
 source: https://github.com/datacommonsorg/website/pull/2332
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a manifest in which only the ConfigMap changed releases nothing, and says that it was not applied
+scenario: a manifest that changes only a ConfigMap ends as unchanged, and the ConfigMap is reported as not applied
 source: https://github.com/fluxcd/flagger/issues/1704
 with:
   deployment: web

@@ -1,4 +1,4 @@
-scenario: podLabels that replace a label which only the Service selects by are refused with that label
+scenario: "`podLabels` that override a label in the Service's selector are rejected, and the error names the label"
 source: https://github.com/distr-sh/distr/pull/2880
 base: [auto-metrics]
 with:

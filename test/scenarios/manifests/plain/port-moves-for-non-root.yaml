@@ -1,4 +1,4 @@
-scenario: a version that no longer runs as root has another number for its named port
+scenario: a non-root version that moves its named port to another number is promoted
 source: https://github.com/emissary-ingress/emissary/pull/750
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a port that moves to 8080 in the file, while the Service of the cluster leads to 80, is warned of
+scenario: a manifest that moves the container port to 8080 gets a warning when the Service still targets port 80
 source: https://github.com/binarythistle/S04E03---.NET-Microservices-Course-/pull/22
 base: [deployment, service, httproute, auto-metrics]
 with:

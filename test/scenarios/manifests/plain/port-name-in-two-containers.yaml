@@ -1,4 +1,4 @@
-scenario: a sidecar whose port has the name of that of the app, which comes first, is released
+scenario: a manifest whose sidecar reuses the app's port name is promoted when the app container comes first
 source: https://github.com/kubernetes-sigs/alibaba-cloud-csi-driver/pull/1433
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a manifest that renames the port which the Service leads to is refused with that Service
+scenario: a manifest that renames the Service's target port is rejected, and the error names the Service
 source: https://github.com/prometheus-community/helm-charts/pull/7042
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a manifest with a ConfigMap in a projected volume that was not applied before
+scenario: a manifest whose projected volume refers to a missing ConfigMap is rejected
 source: https://github.com/fluxcd/flagger/issues/432
 base: [deployment, service]
 with:

@@ -1,4 +1,4 @@
-scenario: a manifest that adds a projected volume of a ConfigMap that exists is released
+scenario: a manifest that adds a projected volume for an existing ConfigMap is promoted
 source: https://github.com/helm/helm/issues/5244
 base: [auto-metrics]
 with:

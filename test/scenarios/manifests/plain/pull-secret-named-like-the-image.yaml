@@ -1,4 +1,4 @@
-scenario: an image without a tag in the file gets the new one, and the pull secret that begins like it stays
+scenario: an untagged image gets the new tag, and a pull secret with a similar name is left unchanged
 source: https://github.com/Azure/k8s-deploy/issues/26
 base: [deployment]
 with:

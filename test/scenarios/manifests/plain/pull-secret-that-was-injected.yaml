@@ -1,4 +1,4 @@
-scenario: a manifest without the pull secret that k8s-deploy used to add does not drop it in silence
+scenario: a manifest that omits the pull secret that k8s-deploy used to inject gets a warning
 source: Azure/k8s-deploy, README.md
 base: [auto-metrics]
 with:

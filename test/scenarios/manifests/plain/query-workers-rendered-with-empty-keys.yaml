@@ -1,4 +1,4 @@
-scenario: the workers of a query engine, rendered with empty lists and a bare key, by pods beside their coordinator
+scenario: Trino workers rendered with empty lists and keys are promoted by replicas, and the report names their coordinator
 source: https://github.com/trinodb/charts/blob/HEAD/charts/trino/templates/deployment-worker.yaml
 with:
   manifest: trino.yaml

@@ -1,4 +1,4 @@
-scenario: a manifest is released with an image from a registry that has only an address and a port
+scenario: a manifest is promoted with an image from a registry at an IP address and port
 source: https://github.com/Azure/k8s-deploy/issues/280
 with:
   manifest: deployment.yaml

@@ -1,4 +1,4 @@
-scenario: the registry that Terraform named takes the place of the one in the manifest
+scenario: the registry in `image` replaces a different registry in the manifest
 source: https://github.com/Azure/k8s-deploy/issues/132
 with:
   manifest: deploy/deployment.yaml

@@ -1,4 +1,4 @@
-scenario: an image of a registry with a port finds its container, which has no tag in the manifest
+scenario: an image from a registry with a port is matched to its untagged container in the manifest
 source: https://github.com/Azure/k8s-deploy/issues/2
 base: [deployment, service, httproute, auto-metrics]
 with:

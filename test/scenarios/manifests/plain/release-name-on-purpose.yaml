@@ -1,4 +1,4 @@
-scenario: a Deployment that is really called release-name is created when that is allowed
+scenario: "a Deployment named `release-name-web` is created with `allow: release-name`"
 source: https://github.com/external-secrets/kubernetes-external-secrets/issues/572
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a rendering in which only the version has changed gets no advice to apply its test pod or its labels
+scenario: a rendered chart that changes only the version gets no advice to apply its test pod or chart labels
 source: helm create, httpRoute.enabled, with a new appVersion
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: two images whose names begin alike each go to their container of a manifest that has no tags
+scenario: two images whose names share a prefix each go to the right container of an untagged manifest
 source: https://github.com/microsoft/azure-pipelines-tasks/issues/12064
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: an image goes to the container of its repository, and not to the one whose repository is above it
+scenario: an image goes to the container with its exact repository, not to one whose repository is a prefix of it
 source: https://github.com/microsoft/azure-pipelines-tasks/issues/13359
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a manifest that still has a Rollout in place of the Deployment is refused with its kind
+scenario: a manifest with an Argo Rollout instead of a Deployment is rejected, and the error names the kind
 source: https://github.com/argoproj/argo-rollouts/issues/430
 base: [deployment-own-registry, service, ingress, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: the number of the run replaces the tag that the manifest has
+scenario: a workflow run number in `image` replaces the manifest's tag
 source: https://github.com/Azure/k8s-deploy/issues/286
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

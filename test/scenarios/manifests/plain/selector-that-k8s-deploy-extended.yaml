@@ -1,4 +1,4 @@
-scenario: a manifest without the label that k8s-deploy has put into the selector is refused with that label
+scenario: a manifest without the selector label that k8s-deploy added is rejected, and the error names the label
 source: Azure/k8s-deploy, src/strategyHelpers/canary/canaryHelper.ts
 base: [deployment-own-registry, service, auto-metrics]
 with:

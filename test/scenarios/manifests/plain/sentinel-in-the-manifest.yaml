@@ -1,4 +1,4 @@
-scenario: a manifest with a word for the image, its Service and its budget, is released with the image that was built
+scenario: a manifest with a placeholder image, a Service and a PodDisruptionBudget is promoted with the built image
 source: https://github.com/jmhodges/howsmyssl/pull/1094
 base: [deployment, service, httproute]
 with:

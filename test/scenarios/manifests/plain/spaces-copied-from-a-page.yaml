@@ -1,4 +1,4 @@
-scenario: a file that is indented with the no-break spaces of a web page is read as it was meant
+scenario: a manifest indented with non-breaking spaces from a web page is accepted
 source: https://github.com/dotnet/core/issues/5191
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: the tag that was pushed takes the place of the one in the manifest
+scenario: the tag in `image` replaces the tag in the manifest
 source: https://github.com/Azure/k8s-deploy/issues/176
 base: [deployment, service-numeric-target]
 with:

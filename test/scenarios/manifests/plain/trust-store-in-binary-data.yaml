@@ -1,4 +1,4 @@
-scenario: a manifest that mounts a key of binaryData is released
+scenario: a manifest that mounts a ConfigMap key from `binaryData` is promoted
 source: https://github.com/fluxcd/flagger/issues/572
 with:
   deployment: web

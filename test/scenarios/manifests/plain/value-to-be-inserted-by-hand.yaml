@@ -1,4 +1,4 @@
-scenario: a value in angle brackets that nobody has filled in is warned of
+scenario: an env value that is still a placeholder in angle brackets gets a warning
 source: https://github.com/kubernetes/test-infra/issues/29936
 base: [deployment, service, httproute, auto-metrics]
 with:

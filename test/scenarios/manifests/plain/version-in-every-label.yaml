@@ -1,4 +1,4 @@
-scenario: manifests of jsonnet that carry the version in the labels of every object are released
+scenario: jsonnet manifests with a version label on every object are promoted
 source: thanos-io/kube-thanos, examples/all/manifests/thanos-query-deployment.yaml
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: the whole example of the ALB, with its Namespace, is released by the number of pods
+scenario: "the full ALB example manifest, including its Namespace, is promoted with `route: replicas`"
 source: kubernetes-sigs/aws-load-balancer-controller, docs/examples/2048/2048_full.yaml
 base: [auto-metrics]
 with:

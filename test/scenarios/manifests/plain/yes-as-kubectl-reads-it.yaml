@@ -1,4 +1,4 @@
-scenario: a manifest with yes for true, and with a quoted y in its environment, is read as by kubectl
+scenario: a manifest with `yes` as a boolean and a quoted `y` as an env value is parsed as kubectl parses it
 source: https://github.com/Shopify/krane/issues/818
 base: [deployment, service, httproute, auto-metrics]
 with:

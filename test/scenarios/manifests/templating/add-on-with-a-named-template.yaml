@@ -1,4 +1,4 @@
-scenario: an add-on whose template has a name, and no number of pods, is released by pods from its file
+scenario: "an add-on manifest with a named pod template and no `replicas` is promoted with `route: replicas`"
 source: kubernetes-sigs/metrics-server, manifests/base/deployment.yaml
 with:
   manifest: components.yaml

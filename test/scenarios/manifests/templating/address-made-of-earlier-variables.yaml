@@ -1,4 +1,4 @@
-scenario: an address and an argument that Kubernetes makes of earlier variables are no placeholders
+scenario: "`$(NAME)` references to earlier env variables, in a value and an argument, are not reported as placeholders"
 source: https://github.com/helm/helm/issues/2736
 base: [auto-metrics]
 with:

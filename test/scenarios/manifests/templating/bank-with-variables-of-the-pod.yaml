@@ -1,4 +1,4 @@
-scenario: a frontend whose variables refer to each other, with tag and digest, is released by its pods
+scenario: "a frontend with env variables that refer to each other, and a tag plus digest, is promoted with `route: replicas`"
 source: GoogleCloudPlatform/bank-of-anthos, kubernetes-manifests/frontend.yaml
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: capitals of the repository that sed has put into the file are refused before a pod is made
+scenario: a repository name with capitals that sed wrote into the manifest is rejected before any pod is created
 source: 3asoftwares/E-Storefront, .github/workflows/deploy-k8s.yml
 with:
   deployment: storefront

@@ -1,4 +1,4 @@
-scenario: a manifest with the variables of the agent of Datadog in an annotation is released without a word about them
+scenario: Datadog Agent template variables in an annotation are not reported as placeholders
 source: https://github.com/open-telemetry/opentelemetry-operator/issues/426
 base: [deployment, service, httproute]
 with:

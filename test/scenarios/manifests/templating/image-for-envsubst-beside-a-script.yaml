@@ -1,4 +1,4 @@
-scenario: an image that waits for envsubst is filled in, and the variables of a script are no placeholders
+scenario: "`image` replaces an envsubst placeholder, and the shell variables of a script are not reported"
 source: https://github.com/Azure/azure-dev/issues/1649
 base: [deployment, service, httproute, auto-metrics]
 with:

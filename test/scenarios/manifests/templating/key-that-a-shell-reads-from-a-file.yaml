@@ -1,4 +1,4 @@
-scenario: a command of the shell in parentheses is no variable of Kubernetes
+scenario: shell command substitution such as `$(cat …)` is not reported as an undefined env variable
 source: https://github.com/jicowan/secret-sidecar/pull/2
 base: [deployment, service, httproute, auto-metrics]
 with:

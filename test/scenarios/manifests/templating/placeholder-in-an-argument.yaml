@@ -1,4 +1,4 @@
-scenario: a placeholder in an argument, which no shell will fill in, is warned of as one in the environment is
+scenario: a shell variable in a container argument, which Kubernetes does not expand, is reported
 source: https://github.com/kubernetes/kubernetes/issues/52787
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a file of a second repository, in which sed set the id of the run as the tag, is released
+scenario: a manifest from a second checkout, with the run id set as its tag by sed, is promoted
 source: Codify-2025/gateway, .github/workflows/deploy-k8s.yml
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a file for envsubst with an Ingress of an old API is released with a short commit that has only digits
+scenario: an envsubst manifest with an old Ingress API version is promoted with an all-digit commit tag
 source: aybaze/aybot, .github/workflows/build.yml
 with:
   image: ghcr.io/acme/web:04417290

@@ -1,4 +1,4 @@
-scenario: the template of a worker, with its tag in angle brackets and its own namespace, is released with an image beside it
+scenario: a worker manifest with a tag placeholder in angle brackets and its own namespace is promoted with `image`
 source: voting-app-example/worker, deploy/deploy.sh
 with:
   image: registry.example/acme/worker:2

@@ -1,4 +1,4 @@
-scenario: a manifest whose file has no ending is released
+scenario: a manifest file without an extension is promoted
 source: https://github.com/steebchen/kubectl/issues/10
 base: [deployment, service, httproute]
 with:

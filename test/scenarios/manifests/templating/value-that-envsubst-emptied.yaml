@@ -1,4 +1,4 @@
-scenario: a variable that has a value in the pods, and that envsubst has left empty, is warned of
+scenario: an env variable that stable sets and envsubst left empty gets a warning
 source: https://github.com/swdotcom/update-and-apply-kubernetes-configs/issues/4
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a variable that now comes from a Secret is released, and its old value is not shown
+scenario: an env variable that moves to a Secret is promoted without printing its old value
 source: https://github.com/kubernetes/kubernetes/issues/46861
 base: [deployment, service, httproute, auto-metrics]
 with:

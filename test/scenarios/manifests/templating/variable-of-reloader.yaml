@@ -1,4 +1,4 @@
-scenario: a manifest without the variable that Reloader has written into the Deployment is released
+scenario: a manifest without the env variable that Reloader added to the Deployment is promoted
 source: https://github.com/stakater/Reloader/issues/916
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a variable that uses one further down the list, which Kubernetes leaves unfilled, is warned of
+scenario: an env variable that refers to one defined later, which Kubernetes does not expand, is reported
 source: https://github.com/kubernetes/kubernetes/issues/90466
 base: [deployment, service, httproute, auto-metrics]
 with:

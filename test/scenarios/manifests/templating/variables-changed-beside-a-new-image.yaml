@@ -1,4 +1,4 @@
-scenario: a file whose variables changed under the same name is released, and the ConfigMap is named as not applied
+scenario: a manifest with a new image and a changed ConfigMap is promoted, and the ConfigMap is reported as not applied
 source: https://github.com/Azure/k8s-deploy/issues/55
 with:
   image: ghcr.io/acme/web:2

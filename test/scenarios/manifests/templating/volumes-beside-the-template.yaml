@@ -1,4 +1,4 @@
-scenario: volumes that stand beside the template are warned of, with where they belong
+scenario: "`volumes` outside the pod template gets a warning that shows where it belongs"
 source: https://github.com/Winson-030/dify-kubernetes/issues/1
 base: [deployment, service, httproute, auto-metrics]
 with:

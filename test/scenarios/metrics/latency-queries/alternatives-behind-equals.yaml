@@ -1,4 +1,4 @@
-scenario: "alternatives behind a plain = match no series, and the refusal names the label"
+scenario: a matcher with `=` and regex alternatives finds no series and is rejected, and the error suggests `=~`
 source: https://github.com/scality/cloudserver/pull/4116
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

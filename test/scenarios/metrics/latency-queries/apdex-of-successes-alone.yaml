@@ -1,4 +1,4 @@
-scenario: a version that fails fast goes back by an Apdex that counts only successes as satisfied
+scenario: a version that fails fast is rolled back by an Apdex query that counts only successes as satisfied
 source: https://github.com/slanatech/swagger-stats/issues/21
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a good version is promoted by its apdex score
+scenario: a good version is promoted by its Apdex score
 source: https://prometheus.io/docs/practices/histograms/#apdex-score
 base: [deployment, service, httproute]
 with:

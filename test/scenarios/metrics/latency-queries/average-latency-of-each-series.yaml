@@ -1,4 +1,4 @@
-scenario: a mean latency without a sum is refused, with the sum that it needs
+scenario: a mean latency query that returns several series is rejected, and the error suggests `sum`
 source: https://github.com/fluxcd/flagger/issues/610
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

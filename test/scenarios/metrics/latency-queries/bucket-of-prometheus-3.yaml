@@ -1,4 +1,4 @@
-scenario: a bucket as Prometheus 3 writes it is refused where the store has it as Prometheus 2 did
+scenario: a query for the Prometheus 3 bucket `le="1.0"` is rejected when the series have `le="1"`, and the error suggests it
 source: https://github.com/kubernetes-sigs/kubernetes-mixin/issues/1005
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a quantile whose buckets are taken once of two replicas of the store finds a slow version
+scenario: a slow version is rolled back by a quantile that deduplicates two Prometheus replicas with `max`
 source: https://github.com/Azure/ARO-HCP/pull/6455
 base: [deployment-own-registry, service, httproute]
 with:

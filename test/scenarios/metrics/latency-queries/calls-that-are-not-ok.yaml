@@ -1,4 +1,4 @@
-scenario: a bad version is found by a share of the calls whose code of gRPC is not OK
+scenario: a bad version is rolled back by the ratio of gRPC calls whose code is not OK
 source: https://github.com/GoogleCloudPlatform/opentelemetry-operations-go/issues/528
 base: [deployment, service, httproute]
 with:

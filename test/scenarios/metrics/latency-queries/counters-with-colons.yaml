@@ -1,4 +1,4 @@
-scenario: "a bad version is found by counters with colons in their names and a comparison that only removes NaN"
+scenario: a bad version is rolled back by a query with colons in its metric names and `>= 0` to drop NaN
 source: https://github.com/opendatahub-io/models-as-a-service/pull/854
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: queries that fall back on a good number still send a bad version back
+scenario: a bad version is rolled back by queries that fall back to a healthy value when they have no data
 source: Mahmoud123759/gitops-apps, k8s/analysis-template.yaml
 base: [deployment, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version goes back where no series has a status and only successes are timed
+scenario: a bad version is rolled back when no series has a status label and only successes are timed
 source: https://github.com/fabric8-services/fabric8-wit/pull/1903
 base: [deployment, service, httproute]
 with:

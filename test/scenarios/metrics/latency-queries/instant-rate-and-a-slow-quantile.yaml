@@ -1,4 +1,4 @@
-scenario: a good version passes an instant rate and a quantile that is asked once a minute
+scenario: a good version passes an `irate` success rate and a quantile that is queried once a minute
 source: KiranJinka45/multiAgent, k8s/analysis-template.yaml
 base: [deployment, service-unnamed-port, httproute]
 with:

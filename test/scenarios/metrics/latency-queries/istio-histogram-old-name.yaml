@@ -1,4 +1,4 @@
-scenario: a percentile of the histogram that Istio once had in seconds is told the one in milliseconds
+scenario: a quantile on Istio's old histogram in seconds is rejected, and the error suggests the one in milliseconds
 source: https://github.com/fluxcd/flagger/pull/1018
 base: [deployment-own-registry, service]
 with:

@@ -1,4 +1,4 @@
-scenario: a limit that stable itself does not keep is warned of before any traffic moves
+scenario: a threshold that stable also exceeds gets a warning before any traffic shifts, and the canary is rolled back
 source: https://github.com/fluxcd/flagger/issues/1685
 base: [deployment, service, httproute]
 with:

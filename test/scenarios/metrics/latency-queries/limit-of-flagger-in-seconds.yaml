@@ -1,4 +1,4 @@
-scenario: Flagger's 500 for a percentile in seconds, which no bucket reaches, is refused
+scenario: "Flagger's `max: 500` on a quantile in seconds is rejected as unreachable, and the error suggests 0.5"
 source: https://github.com/fluxcd/flagger/blob/main/docs/gitbook/usage/metrics.md
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a slow version goes back by a mean from which idle series are filtered
+scenario: a slow version is rolled back by a mean latency that filters out idle series
 source: https://github.com/fluxcd/flux2-monitoring-example/issues/22
 base: [deployment, service, httproute]
 with:

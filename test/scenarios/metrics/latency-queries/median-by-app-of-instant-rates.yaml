@@ -1,4 +1,4 @@
-scenario: a median of instant rates by app, with a pattern before the pods, promotes a good version
+scenario: a good version is promoted by an `irate` median grouped by app, with `.*` before `{{pods}}`
 source: https://github.com/VictoriaMetrics/VictoriaMetrics/issues/154
 base: [deployment-own-registry, service, httproute]
 with:

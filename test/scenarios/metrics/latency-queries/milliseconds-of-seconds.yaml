@@ -1,4 +1,4 @@
-scenario: a limit in milliseconds on a metric in seconds could never be reached
+scenario: a threshold in milliseconds on a histogram in seconds is rejected as unreachable
 source: https://github.com/fluxcd/flagger/pull/1446
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a good version passes queries that have a value only from twenty requests on
+scenario: a good version passes queries that return a value only after twenty requests
 source: bayerleindev/my-api-manifests, k8s/analysis-template.yaml
 base: [deployment, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a slow version is found by a percentile for each app, of instant rates and in milliseconds
+scenario: a slow version is rolled back by an `irate` percentile grouped by app and converted to milliseconds
 source: https://github.com/kslat3r/sundial-discovery (hose/queries/http-request-duration.js)
 base: [deployment, service, httproute]
 with:

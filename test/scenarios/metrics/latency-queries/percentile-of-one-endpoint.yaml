@@ -1,4 +1,4 @@
-scenario: a slow version is found by the percentile of one endpoint, with a limit in milliseconds
+scenario: a slow version is rolled back by one endpoint's percentile, with a threshold in milliseconds
 source: https://github.com/SigNoz/signoz.io/issues/145
 base: [deployment, service, httproute]
 with:

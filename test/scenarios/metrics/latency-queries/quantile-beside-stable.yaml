@@ -1,4 +1,4 @@
-scenario: a good version is promoted by a percentile that may be half above that of stable
+scenario: "a good version is promoted by a percentile with `max-increase: 50%`"
 source: https://github.com/prometheus/prometheus/issues/2662
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a good version passes a quantile in milliseconds that a chart filters by > 0
+scenario: a good version passes a quantile in milliseconds that is filtered by `> 0`
 source: https://github.com/openshift/openshift-docs/pull/74412
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a percentile without a sum is refused with the sum that belongs into it
+scenario: a percentile that returns several series is rejected, and the error suggests `sum by (le)`
 source: https://grokdatum.github.io/grokdevops-wiki/library/topics/alerting-rules/street_ops
 base: [deployment, service, httproute]
 with:

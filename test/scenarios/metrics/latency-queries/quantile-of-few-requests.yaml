@@ -1,4 +1,4 @@
-scenario: a good version with a request a second passes a limit on its 99th percentile
+scenario: a good version with one request per second passes a threshold on its 99th percentile
 source: https://github.com/Azure/ARO-HCP/pull/6449
 base: [deployment, service, httproute]
 with:

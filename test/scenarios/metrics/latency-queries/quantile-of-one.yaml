@@ -1,4 +1,4 @@
-scenario: the quantile 1, for the slowest request, rolls a slow version back
+scenario: a slow version is rolled back by quantile 1, which measures the slowest request
 source: https://github.com/grafana/grafana/issues/76830
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a good version passes a quantile over five minutes in a step of ninety seconds
+scenario: a good version passes a quantile with a 5-minute range in a 90-second step
 source: asainov1/Rag-node-k8s, k8s/analysis-template.yaml
 base: [deployment, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a good version passes a median that is compared with NaN to be rid of it
+scenario: a good version passes a median that is filtered by `!= NaN`
 source: https://github.com/prometheus/prometheus/issues/6780
 base: [deployment, service, httproute]
 with:

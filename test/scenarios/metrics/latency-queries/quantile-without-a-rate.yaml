@@ -1,4 +1,4 @@
-scenario: a slow version is found by a percentile of buckets that has no rate
+scenario: a slow version is rolled back by a percentile of raw buckets without `rate`
 source: https://github.com/samber/awesome-prometheus-alerts/issues/181
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a good version is promoted by the share that is slower than a bucket
+scenario: a good version is promoted by the ratio of requests that are slower than a bucket boundary
 source: https://github.com/slok/sloth/issues/231
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

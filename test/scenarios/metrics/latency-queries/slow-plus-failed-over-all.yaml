@@ -1,4 +1,4 @@
-scenario: a good version is promoted by slow plus failed requests over all, though none has failed yet
+scenario: a good version with no failures is promoted by the ratio of slow plus failed requests to all requests
 source: https://github.com/prometheus-operator/kube-prometheus/issues/1175
 base: [deployment, service, httproute]
 with:

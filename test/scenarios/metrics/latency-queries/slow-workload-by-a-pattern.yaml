@@ -1,4 +1,4 @@
-scenario: a slow version is found by the instant percentile of Istio, with workload and namespace as patterns
+scenario: a slow version is rolled back by an Istio `irate` percentile that matches workload and namespace by regex
 source: https://github.com/fluxcd/flagger/issues/1720
 base: [deployment, service]
 with:

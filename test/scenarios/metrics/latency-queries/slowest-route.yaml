@@ -1,4 +1,4 @@
-scenario: "a slow version is found by the percentile of its slowest route"
+scenario: a slow version is rolled back by the percentile of its slowest route
 source: https://whlapinel.github.io/learning-plan/distributed-systems/phase6/week2/day09.html
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

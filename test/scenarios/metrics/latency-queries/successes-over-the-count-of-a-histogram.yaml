@@ -1,4 +1,4 @@
-scenario: all less the failed, over the count of a histogram, with the interval of a dashboard, promotes a good version
+scenario: a good version is promoted by a success rate that divides by a histogram's `_count` and uses `$__rate_interval`
 source: https://github.com/grafana/mimir/pull/8800
 base: [deployment-own-registry, service, httproute]
 with:

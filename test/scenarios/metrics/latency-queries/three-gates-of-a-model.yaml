@@ -1,4 +1,4 @@
-scenario: a good model passes gates on right answers, latency and errors
+scenario: a good ML model passes thresholds on accuracy, latency and errors
 source: Amodh-Saxena/canaryml-, k8s/analysis-template.yaml
 base: [deployment, service, httproute]
 with:

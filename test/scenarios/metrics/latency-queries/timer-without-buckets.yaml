@@ -1,4 +1,4 @@
-scenario: "a percentile of a timer that publishes no buckets is refused with the series that is missing"
+scenario: a percentile of a timer that exports no buckets is rejected, and the error names the missing series
 source: https://github.com/quarkusio/registry.quarkus.io/issues/195
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version is found by a pattern with its own anchors
+scenario: a bad version is rolled back by a `failures` regex with explicit `^` and `$` anchors
 source: https://github.com/prometheus/prometheus/issues/9099
 base: [deployment, service, httproute]
 with:

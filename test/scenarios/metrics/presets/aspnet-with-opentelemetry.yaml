@@ -1,4 +1,4 @@
-scenario: a bad version of an app with .NET 8 and its own meters is found by the usual preset
+scenario: "`preset: auto` rolls back a bad version of a .NET 8 app with built-in meters"
 source: https://github.com/planetarium/NineChronicles.Headless/pull/2504
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version of an app with Axum is found by its own counter
+scenario: "`preset: auto` rolls back a bad version of an Axum app by Axum's request counter"
 source: https://docs.rs/axum-prometheus
 base: [deployment, service, httproute, auto-metrics]
 with:

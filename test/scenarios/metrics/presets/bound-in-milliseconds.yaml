@@ -1,4 +1,4 @@
-scenario: a bound in milliseconds on a histogram in seconds is refused with the bounds that there are
+scenario: a `bound` in milliseconds on a histogram in seconds is rejected, and the error lists the bucket boundaries
 source: https://github.com/rycus86/prometheus_flask_exporter/issues/172
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

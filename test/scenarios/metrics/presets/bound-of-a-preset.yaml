@@ -1,4 +1,4 @@
-scenario: a bound with its unit is that of the histogram that the preset finds
+scenario: "`bound: 500ms` on `preset: auto` is accepted for the histogram that the preset finds"
 source: https://github.com/fluxcd/flagger/blob/main/docs/gitbook/usage/metrics.md
 base: [deployment, service, httproute]
 with:

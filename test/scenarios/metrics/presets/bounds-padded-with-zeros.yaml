@@ -1,4 +1,4 @@
-scenario: a bound is found among buckets that Lua in nginx writes with zeros on both sides
+scenario: "`bound` matches the zero-padded `le` values of nginx's Lua exporter, and a slow version is rolled back"
 source: https://github.com/knyar/nginx-lua-prometheus/issues/9
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: "a bound of half a second is refused where the first bucket ends at five"
+scenario: "`bound: 500ms` is rejected when the histogram's first bucket ends at five seconds"
 source: https://github.com/stacklok/toolhive/issues/3680
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a site that Caddy serves is given the lines that judge by its counter
+scenario: "`preset: auto` is rejected for a Caddy site, and the error suggests selectors for Caddy's counter"
 source: https://github.com/caddyserver/caddy/pull/3709
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a GRPCRoute that copies calls to a shadow is released
+scenario: a release through a GRPCRoute that mirrors calls to a shadow Service is promoted
 source: https://github.com/envoyproxy/gateway/pull/8541
 base: [deployment, service, auto-metrics]
 relabel:

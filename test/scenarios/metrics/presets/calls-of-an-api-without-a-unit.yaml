@@ -1,4 +1,4 @@
-scenario: a histogram of calls, which the app may answer or send, is offered with the lines to paste
+scenario: "`preset: auto` is rejected when a histogram may count incoming or outgoing calls, and the error suggests selectors"
 source: https://github.com/netobserv/netobserv-web-console/pull/156
 base: [deployment, service, httproute, auto-metrics]
 relabel:

@@ -1,4 +1,4 @@
-scenario: a bad version is found where codes are counted as 5XX
+scenario: "`preset: auto` rolls back a bad version when status codes are labelled `5XX`"
 source: https://docs.konghq.com/hub/kong-inc/prometheus/
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version is found by the counter of http4s, which knows only classes of codes
+scenario: "`preset: auto` rolls back a bad version by the http4s counter, which has only status classes"
 source: https://github.com/http4s/http4s/pull/1684
 base: [deployment, service, httproute, auto-metrics]
 with:

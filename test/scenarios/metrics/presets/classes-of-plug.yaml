@@ -1,4 +1,4 @@
-scenario: a bad version of an Elixir app, whose counter has the class of the status as a word, is found by the usual preset
+scenario: "`preset: auto` rolls back a bad version of an Elixir app whose counter has the status class as a word"
 source: https://hexdocs.pm/prometheus_ex/Prometheus.Contrib.HTTP.html
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a label for the cluster, which only the central store has, is named as why nothing is found
+scenario: a selector on a `cluster` label that this Prometheus lacks is rejected, and the error names the label
 source: https://github.com/coolguy1771/home-ops/pull/8154
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: "a bad version is found where the status is the end of another label"
+scenario: a bad version is rolled back when the status code is the suffix of another label's value
 source: https://example-a.com/answer/74532062
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version is found by all codes of gRPC but OK
+scenario: a bad version is rolled back when `failures` counts every gRPC code except OK
 source: https://github.com/prometheus/prometheus/issues/2662
 base: [deployment, service, httproute]
 with:

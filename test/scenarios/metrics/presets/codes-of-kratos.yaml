@@ -1,4 +1,4 @@
-scenario: a bad version is found by the counter of codes that Kratos keeps
+scenario: "`preset: auto` rolls back a bad version of a Kratos app by its status code counter"
 source: go-kratos/go-kratos.dev, docs/component/middleware/metrics.md
 base: [deployment, service, httproute, auto-metrics]
 with:

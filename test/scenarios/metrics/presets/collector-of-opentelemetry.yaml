@@ -1,4 +1,4 @@
-scenario: a bad version is found where a collector hands on what the apps count, with its own labels for pods
+scenario: "`preset: auto` rolls back a bad version when an OpenTelemetry Collector exports the metrics with its own pod labels"
 source: https://github.com/openshift/openshift-docs/pull/64716
 base: [deployment, service, httproute, auto-metrics]
 with:

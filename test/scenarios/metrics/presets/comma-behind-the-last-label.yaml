@@ -1,4 +1,4 @@
-scenario: a comma behind the last label is fine, as in Prometheus
+scenario: a trailing comma in a selector is accepted, as in Prometheus
 source: https://github.com/fluxcd/flagger/issues/839
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: comments in the selectors of counters are as in Prometheus
+scenario: PromQL comments in `requests` and `failures` are accepted
 source: https://github.com/prometheus/prometheus/issues/2855
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

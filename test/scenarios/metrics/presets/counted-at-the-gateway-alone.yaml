@@ -1,4 +1,4 @@
-scenario: a bad version without a sidecar is found by what the gateway of Istio counts
+scenario: "`preset: istio` rolls back a bad version without a sidecar by the gateway's metrics"
 source: https://github.com/fluxcd/flagger/issues/1825
 base: [deployment, service]
 with:

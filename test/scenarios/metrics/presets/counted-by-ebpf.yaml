@@ -1,4 +1,4 @@
-scenario: "a slow version is found by what an eBPF agent counts under its own labels for pods"
+scenario: "`preset: auto` rolls back a slow version by an eBPF agent's metrics, which have their own pod labels"
 source: https://github.com/grafana/beyla/pull/203
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

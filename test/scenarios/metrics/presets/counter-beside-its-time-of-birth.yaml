@@ -1,4 +1,4 @@
-scenario: of a counter of Python and the gauge of its creation, the counter is offered
+scenario: "for a Python app, the error of `preset: auto` suggests the counter and not its `_created` gauge"
 source: https://github.com/sutro-planet/easyvideotrans/pull/19
 base: [deployment, service, httproute, auto-metrics]
 relabel:

@@ -1,4 +1,4 @@
-scenario: a bad version is found by a counter that is selected with and without its suffix
+scenario: a bad version is rolled back by a `__name__` regex that matches the counter with or without `_total`
 source: https://github.com/prometheus/prometheus/issues/5038
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a counter in camel case without an ending is offered with the lines to paste
+scenario: "`preset: auto` is rejected for a camelCase counter without a suffix, and the error suggests selectors"
 source: rookie-ninja/rk-docs, docs/user-guide/gf/mid/prom.md
 base: [deployment, service, httproute, auto-metrics]
 with:

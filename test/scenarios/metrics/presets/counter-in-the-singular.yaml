@@ -1,4 +1,4 @@
-scenario: a counter called request, not requests, and nothing else, finds a bad version
+scenario: "`preset: auto` rolls back a bad version whose only metric is `http_request_total`, in the singular"
 source: https://github.com/louketo/louketo-proxy/pull/106
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: the counter of Rocket, which has the prefix of its framework, is offered with the lines to paste
+scenario: "`preset: auto` is rejected for Rocket's prefixed counter, and the error suggests selectors"
 source: https://docs.rs/rocket_prometheus
 base: [deployment, service, httproute, auto-metrics]
 with:

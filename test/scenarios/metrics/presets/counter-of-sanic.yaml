@@ -1,4 +1,4 @@
-scenario: the counter of Sanic, which may be of others by its prefix, is offered with the lines to paste
+scenario: "`preset: auto` is rejected for Sanic's counter, whose prefix is ambiguous, and the error suggests selectors"
 source: https://github.com/dkruchinin/sanic-prometheus/pull/11
 base: [deployment, service, httproute, auto-metrics]
 relabel:

@@ -1,4 +1,4 @@
-scenario: a bad version is found by a counter with the app's name before it
+scenario: "`preset: auto` rolls back a bad version by a counter that is prefixed with the app's name"
 source: https://lib.rs/crates/actix-web-prom
 base: [deployment, service, httproute, auto-metrics]
 with:

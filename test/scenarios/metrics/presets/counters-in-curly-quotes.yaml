@@ -1,4 +1,4 @@
-scenario: a bad version is found by counters whose quotes a chat has curled
+scenario: selectors with curly quotes pasted from a chat are accepted, and a bad version is rolled back
 source: https://github.com/VictoriaMetrics/VictoriaMetrics/issues/1721
 base: [deployment, service, httproute]
 with:

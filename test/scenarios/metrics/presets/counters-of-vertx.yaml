@@ -1,4 +1,4 @@
-scenario: a slow version of an app with Vert.x is found by the usual preset
+scenario: "`preset: auto` rolls back a slow version of a Vert.x app"
 source: https://github.com/vert-x3/vertx-micrometer-metrics/pull/42
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version is found by a pattern as regular expressions are written elsewhere
+scenario: a bad version is rolled back by a `failures` regex that uses an unescaped `\d`
 source: https://github.com/openobserve/openobserve/issues/3883
 base: [deployment, service, httproute]
 with:

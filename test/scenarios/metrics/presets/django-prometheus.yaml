@@ -1,4 +1,4 @@
-scenario: a bad version of an app with django-prometheus is found by its own counter
+scenario: a bad version is rolled back by selectors on the django-prometheus response counter
 source: https://github.com/netdata/netdata/issues/10927
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version of an app with Echo is found by its own counter
+scenario: "`preset: echo` rolls back a bad version of an Echo app"
 source: https://github.com/labstack/echo-contrib/tree/master/echoprometheus
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version is found by what its Envoy sidecar counts of the requests that come in
+scenario: a bad version is rolled back by its Envoy sidecar's counter of incoming requests
 source: https://github.com/envoyproxy/envoy/issues/17370
 base: [deployment, service, httproute]
 with:

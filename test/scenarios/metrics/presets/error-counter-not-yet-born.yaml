@@ -1,4 +1,4 @@
-scenario: "a bad version is found by a separate counter of errors that stable has never raised"
+scenario: a bad version is rolled back by a separate error counter that has no series for stable
 source: https://github.com/vllm-project/semantic-router/pull/156
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

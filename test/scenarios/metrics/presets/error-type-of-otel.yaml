@@ -1,4 +1,4 @@
-scenario: a bad version is found by the label that OpenTelemetry gives to failures alone
+scenario: a bad version is rolled back by OpenTelemetry's `error_type` label, which only failures have
 source: https://opentelemetry.io/docs/specs/semconv/http/http-metrics/
 base: [deployment, service, httproute]
 with:

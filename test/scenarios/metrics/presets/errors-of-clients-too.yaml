@@ -1,4 +1,4 @@
-scenario: a good version is promoted where the errors of clients count as failures too
+scenario: a good version is promoted when 4xx responses also count as failures
 source: https://github.com/fluxcd/flagger/issues/8
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version is found where one collector is scraped for all pods, whose names are in exported_pod
+scenario: "`preset: auto` rolls back a bad version when one collector exports all pods under `exported_pod`"
 source: https://github.com/prometheus-community/helm-charts/issues/1368
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version of an Express app, which only has a histogram, is found by the usual preset
+scenario: "`preset: auto` rolls back a bad version of an Express app that exports only a histogram"
 source: https://github.com/jochen-schweizer/express-prom-bundle/issues/40
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: requests and failures that have changed places are refused with what has no data
+scenario: swapped `requests` and `failures` are rejected, because `requests` has no data
 source: https://github.com/redhat-appstudio/o11y/pull/110
 base: [deployment, service, httproute]
 with:

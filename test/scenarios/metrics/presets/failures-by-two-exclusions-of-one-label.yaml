@@ -1,4 +1,4 @@
-scenario: failures that are neither successes nor redirects find a bad version
+scenario: a bad version is rolled back when `failures` excludes successes and redirects with two matchers on one label
 source: https://www.developerload.com/correctly-detecting-a-change-in-a-prometheus-count-metric
 base: [deployment-own-registry, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version is found by outcomes in words, of which stable has had none
+scenario: a bad version is rolled back by named error statuses that stable has never had
 source: https://github.com/dallay/corvus/pull/745
 base: [deployment, service, httproute]
 with:

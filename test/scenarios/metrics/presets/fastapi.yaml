@@ -1,4 +1,4 @@
-scenario: a bad version of an app with FastAPI, which counts by classes of codes, is found by the usual preset
+scenario: "`preset: auto` rolls back a bad version of a FastAPI app that counts by status class"
 source: https://github.com/onyx-dot-app/onyx/pull/8503
 base: [deployment, service, httproute, auto-metrics]
 with:

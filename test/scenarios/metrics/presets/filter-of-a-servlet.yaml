@@ -1,4 +1,4 @@
-scenario: the counter of statuses that a servlet filter keeps beside its histogram finds a bad version
+scenario: "`preset: auto` rolls back a bad version by a servlet filter's status counter, which is separate from its histogram"
 source: https://github.com/prometheus/client_java/pull/560
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a slow version is found by a histogram in ms that has no bucket below 100
+scenario: "`preset: auto` rolls back a slow version by a histogram in milliseconds with no bucket below 100"
 source: https://github.com/spiceai/spiceai/issues/12693
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version of an app with prometheus_flask_exporter is found by its own counter
+scenario: "`preset: auto` rolls back a bad version by the counter of prometheus_flask_exporter"
 source: https://github.com/rycus86/prometheus_flask_exporter/issues/105
 base: [deployment, service, httproute, auto-metrics]
 with:

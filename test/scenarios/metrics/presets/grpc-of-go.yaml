@@ -1,4 +1,4 @@
-scenario: a bad version of a gRPC server in Go is found by the usual preset
+scenario: "`preset: auto` rolls back a bad version of a Go gRPC server"
 source: https://github.com/projectcontour/contour/pull/1692
 base: [auto-metrics]
 with:

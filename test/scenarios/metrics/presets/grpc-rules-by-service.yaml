@@ -1,4 +1,4 @@
-scenario: a bad version goes back on a GRPCRoute that tells two apps by the name of the gRPC service
+scenario: a bad version is rolled back on a GRPCRoute that routes to two apps by gRPC service name
 source: https://github.com/kubernetes-sigs/gateway-api/issues/3229
 base: [deployment, service, auto-metrics]
 with:

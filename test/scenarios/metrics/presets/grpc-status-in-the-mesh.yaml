@@ -1,4 +1,4 @@
-scenario: a bad gRPC version whose HTTP status is always 200 is found by the preset of Istio
+scenario: "`preset: istio` rolls back a bad gRPC version whose HTTP status is always 200"
 source: https://github.com/kiali/kiali/issues/2457
 base: [deployment, service]
 with:

@@ -1,4 +1,4 @@
-scenario: a histogram in milliseconds with the code, and no counter, finds a bad version
+scenario: "`preset: auto` rolls back a bad version that exports only a histogram in milliseconds with a status label"
 source: https://github.com/coryodaniel/metrics-mock
 base: [deployment, service, httproute, auto-metrics]
 with:

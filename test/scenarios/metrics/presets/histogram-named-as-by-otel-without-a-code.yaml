@@ -1,4 +1,4 @@
-scenario: a counter with the code finds a bad version, although a histogram without it has the name of OpenTelemetry
+scenario: "`preset: auto` prefers a counter with a status label to an OpenTelemetry-style histogram without one"
 source: https://pkg.go.dev/github.com/jitsi/prometheus-stats
 base: [deployment, service, httproute, auto-metrics]
 with:

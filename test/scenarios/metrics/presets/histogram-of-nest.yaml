@@ -1,4 +1,4 @@
-scenario: a slow version of an app with NestJS, whose histogram has its requests in the plural, is found by the usual preset
+scenario: "`preset: auto` rolls back a slow version of a NestJS app by `http_requests_duration_seconds`"
 source: https://github.com/digikare/nestjs-prom/pull/36
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version that only has a histogram without any prefix is found by the usual preset
+scenario: "`preset: auto` rolls back a bad version that exports only a histogram without a prefix"
 source: https://github.com/microservices-demo/microservices-demo/issues/695
 base: [deployment, service, httproute, auto-metrics]
 with:

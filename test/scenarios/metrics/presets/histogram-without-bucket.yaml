@@ -1,4 +1,4 @@
-scenario: a histogram without _bucket behind its name is refused with the whole name
+scenario: a `histogram` without the `_bucket` suffix is rejected, and the error suggests the full name
 source: https://github.com/fluxcd/flagger/issues/883
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version is found by what Hubble counts on the nodes
+scenario: a bad version is rolled back by Cilium Hubble's request counter
 source: https://github.com/fluxcd/flagger/issues/1427
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version is found by increases that are summed by workload, with single quotes
+scenario: a bad version is rolled back by `increase` expressions that are summed by workload and use single quotes
 source: https://github.com/iter8-tools/iter8-analytics/issues/114
 base: [deployment, service]
 with:

@@ -1,4 +1,4 @@
-scenario: where the store drops Istio's label reporter, the lines that judge without it are given
+scenario: "`preset: auto` is rejected when Istio's `reporter` label is dropped, and the error suggests selectors"
 source: https://github.com/fluxcd/flagger/issues/1365
 base: [deployment-own-registry, service, auto-metrics]
 with:

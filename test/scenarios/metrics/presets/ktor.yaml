@@ -1,4 +1,4 @@
-scenario: a bad version of an app with Ktor, which only has a timer, is found by its own name
+scenario: "`preset: auto` rolls back a bad version of a Ktor app that exports only a timer"
 source: https://ktor.io/docs/server-metrics-micrometer.html
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version is found by the label that a Node app has made up
+scenario: "`preset: auto` rolls back a bad version of a Node.js app with the custom label `statusCode`"
 source: https://github.com/siimon/prom-client
 base: [deployment, service, httproute, auto-metrics]
 with:

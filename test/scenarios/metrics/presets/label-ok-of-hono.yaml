@@ -1,4 +1,4 @@
-scenario: a bad version is found by a label that says false, which no series of stable has yet
+scenario: a bad version is rolled back by `ok="false"`, a label value that stable has never had
 source: https://www.npmjs.com/package/@hono/prometheus
 base: [deployment, service, httproute]
 with:

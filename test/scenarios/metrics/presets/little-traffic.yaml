@@ -1,4 +1,4 @@
-scenario: a shop with hardly any users cannot be judged, which is no failure of the version
+scenario: a release with too little traffic is rolled back for lack of data, and is not reported as a failed metric
 source: docs/concepts/canary-analysis.md
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

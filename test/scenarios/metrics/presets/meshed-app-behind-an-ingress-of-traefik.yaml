@@ -1,4 +1,4 @@
-scenario: an app in Linkerd behind an Ingress of Traefik, with no route of the mesh yet, is told what can split it
+scenario: "a Linkerd app behind a Traefik Ingress has no usable route, and the error suggests IngressRoute or `route: replicas`"
 source: https://github.com/fluxcd/flagger/issues/826
 with:
   image: registry.example/abc-app:2

@@ -1,4 +1,4 @@
-scenario: a metric whose name lacks a letter names the right one
+scenario: a metric name with a missing letter is rejected, and the error suggests the right name
 source: docs/metrics/prometheus.md
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

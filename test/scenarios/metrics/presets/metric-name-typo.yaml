@@ -1,4 +1,4 @@
-scenario: a metric whose name is nearly right names the right one
+scenario: a metric name with an extra letter is rejected, and the error suggests the right name
 source: https://github.com/prometheus-community/helm-charts/issues/4314
 base: [deployment, service, httproute]
 with:

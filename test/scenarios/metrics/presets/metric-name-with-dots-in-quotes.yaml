@@ -1,4 +1,4 @@
-scenario: a name with the dots of OpenTelemetry judges when it is written in quotes
+scenario: a quoted metric name with OpenTelemetry's dots is accepted, and a bad version is rolled back
 source: https://github.com/prometheus-community/helm-charts/issues/5787
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a single metric needs no dash
+scenario: a single metric in `metrics` is accepted without a list dash
 source: docs/metrics/README.md
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: metrics that toJSON prints are read
+scenario: "`metrics` as JSON from `toJSON` is accepted"
 source: https://github.com/taiga-family/argus/issues/278
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: "a bad version is found by the status of its spans, which stable has only left unset"
+scenario: a bad version is rolled back by span metrics with an error status that stable has never had
 source: https://github.com/jaegertracing/jaeger/issues/4400
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

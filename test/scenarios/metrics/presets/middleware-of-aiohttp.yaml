@@ -1,4 +1,4 @@
-scenario: a bad version is found by the bare counter of a middleware for aiohttp
+scenario: "`preset: auto` rolls back a bad version by an aiohttp middleware's unprefixed `requests_total`"
 source: https://github.com/netrix/aiohttp-prometheus
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: "a new version that lost its request metrics with an update of its framework is not promoted"
+scenario: a new version that no longer exports request metrics is rolled back for lack of data
 source: https://github.com/micrometer-metrics/micrometer/issues/3726
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: counters of an old ingress-nginx, which a ServiceMonitor has relabelled, are refused with what they lack
+scenario: "`preset: nginx` is rejected when an old ingress-nginx's relabelled counters cannot separate canary from stable"
 source: https://github.com/fluxcd/flagger/issues/382
 base: [deployment, service-numeric-target, ingress]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version is found by the preset of nginx where the Prometheus Operator has renamed namespace and service
+scenario: "`preset: nginx` rolls back a bad version when the Prometheus Operator has renamed `namespace` and `service`"
 source: https://github.com/fluxcd/flagger/issues/421
 base: [deployment-own-registry, service, ingress]
 with:

@@ -1,4 +1,4 @@
-scenario: the exporter of nginx counts no codes, so failures by a code are refused
+scenario: a `failures` selector by status is rejected, because the nginx exporter has no status label
 source: https://github.com/nginx/nginx-prometheus-exporter/issues/796
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a version that never answers half of its callers is found by failures that include the code 0 of Istio
+scenario: a version that never answers half of its requests is rolled back when `failures` includes Istio's response code 0
 source: https://github.com/Kuadrant/kuadrant-operator/pull/2165
 base: [deployment, service-numeric-target]
 with:

@@ -1,4 +1,4 @@
-scenario: an objective of 99.9 can only mean percent
+scenario: "`slo: 99.9` without a percent sign is read as a percentage"
 source: https://github.com/slok/sloth
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: "an app in Go that counts only the scrapes of its metrics is not judged by them"
+scenario: "`preset: auto` is rejected for a Go app that counts only scrapes of its metrics endpoint"
 source: https://github.com/livekit/livekit/issues/3652
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: the preset otel names the label in which an early .NET has the status
+scenario: "`preset: otel` is rejected for an early .NET status label, and the error names that label"
 source: https://github.com/JamesNK/aspnetcore-grafana/issues/4
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: "a bad version is found where the histogram of OpenTelemetry has no unit in its name"
+scenario: "`preset: auto` rolls back a bad version when the OpenTelemetry histogram has no unit in its name"
 source: https://github.com/open-telemetry/opentelemetry.io/issues/4905
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version is found by the outcome that Micrometer writes beside the code
+scenario: a bad version is rolled back by Micrometer's `outcome` label
 source: https://github.com/micrometer-metrics/micrometer/issues/5462
 base: [deployment, service, httproute]
 with:

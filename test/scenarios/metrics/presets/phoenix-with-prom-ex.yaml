@@ -1,4 +1,4 @@
-scenario: the counter of PromEx, with its long prefix, is offered with the lines to paste
+scenario: "`preset: auto` is rejected for PromEx's prefixed counter, and the error suggests selectors"
 source: https://github.com/akoutmos/prom_ex/issues/81
 base: [deployment, service, httproute, auto-metrics]
 relabel:

@@ -1,4 +1,4 @@
-scenario: "a bad version is found where the app itself writes its pod into the label host"
+scenario: a bad version is rolled back when the app writes its pod name into the `host` label
 source: https://github.com/elastic/beats/issues/36317
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

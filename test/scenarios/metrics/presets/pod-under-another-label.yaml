@@ -1,4 +1,4 @@
-scenario: a bad version is found where the store calls the pods kubernetes_pod_name
+scenario: a bad version is rolled back when the pod label is `kubernetes_pod_name`
 source: https://github.com/fluxcd/flagger/pull/386
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version is found by a pattern for the names of its pods
+scenario: a bad version is rolled back by a pod name regex built from `{{deployment}}`
 source: https://github.com/fluxcd/flagger/issues/610
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

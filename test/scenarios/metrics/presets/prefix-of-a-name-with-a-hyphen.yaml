@@ -1,4 +1,4 @@
-scenario: a bad version is found by a counter that begins with the name of its Deployment, whose hyphen became an underscore
+scenario: "`preset: auto` recognises a counter prefixed with the Deployment's name, with `_` for its hyphen"
 source: terzey/web-svc, helm/grafana/http-request-rate-5xx.libsonnet
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a counter with a prefix that may be of others is offered with the lines to paste
+scenario: "`preset: auto` is rejected for a counter with an ambiguous prefix, and the error suggests selectors"
 source: https://lib.rs/crates/actix-web-prom
 base: [deployment, service, httproute, auto-metrics]
 relabel:

@@ -1,4 +1,4 @@
-scenario: a bad version is found although stable's pattern matches its pods too
+scenario: a bad version is rolled back even though stable's pod regex also matches the canary's pods
 source: https://github.com/spinnaker/spinnaker.github.io/issues/1292
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

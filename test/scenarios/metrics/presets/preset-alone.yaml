@@ -1,4 +1,4 @@
-scenario: the name of a preset in place of the list is that preset
+scenario: "`metrics: auto` is accepted as shorthand for that preset"
 source: docs/reference/presets.md, read in a hurry
 base: [deployment, service, httproute]
 with:

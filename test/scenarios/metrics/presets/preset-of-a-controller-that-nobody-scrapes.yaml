@@ -1,4 +1,4 @@
-scenario: the preset of nginx is refused where only the pods are scraped
+scenario: "`preset: nginx` is rejected when Prometheus scrapes only the app's pods"
 source: https://github.com/fluxcd/flagger/issues/1689
 base: [deployment-own-registry, service, ingress]
 with:

@@ -1,4 +1,4 @@
-scenario: the preset of a router that nobody scrapes is refused, and leads on
+scenario: "`preset: traefik` is rejected when Traefik is not scraped, and the error suggests `preset: auto`"
 source: https://github.com/fluxcd/flagger/issues/1330
 base: [deployment, service, httproute]
 with:

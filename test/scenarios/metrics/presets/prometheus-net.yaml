@@ -1,4 +1,4 @@
-scenario: a bad version of an app with .NET and prometheus-net is found by the usual preset
+scenario: "`preset: auto` rolls back a bad version of a .NET app with prometheus-net"
 source: https://github.com/prometheus-net/prometheus-net/issues/483
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: an app with hardly any traffic is promoted where missing data is to be ignored
+scenario: "an app with very little traffic is promoted with `on-no-data: ignore`"
 source: https://github.com/fluxcd/flagger/issues/1353
 base: [deployment-own-registry, service, httproute]
 with:

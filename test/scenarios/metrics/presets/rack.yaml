@@ -1,4 +1,4 @@
-scenario: a bad version of a Rack app, whose histogram has no codes, is found by the usual preset
+scenario: "`preset: auto` rolls back a bad version of a Rack app whose histogram has no status label"
 source: https://github.com/prometheus/client_ruby#rack-middleware
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version of a Rails app, which counts under a name of its own, is found by the usual preset
+scenario: "`preset: auto` rolls back a bad version of a Rails app by `ruby_http_requests_total`"
 source: https://github.com/discourse/prometheus_exporter/issues/259
 base: [deployment, service, httproute, auto-metrics]
 with:

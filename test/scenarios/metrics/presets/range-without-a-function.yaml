@@ -1,4 +1,4 @@
-scenario: a counter with its range and no function around it is read as the counter
+scenario: a counter selector with a range and no function is read as the plain counter
 source: https://devopsbeast.com/courses/observability-fundamentals/metrics-prometheus/promql-fundamentals
 base: [deployment, service, httproute]
 with:

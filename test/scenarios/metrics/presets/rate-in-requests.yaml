@@ -1,4 +1,4 @@
-scenario: a rate in place of a counter is read as the counter in it
+scenario: "`sum(rate(…))` in `requests` and `failures` is reduced to the counter inside it"
 source: https://github.com/redhat-appstudio/o11y/pull/110
 base: [deployment, service, httproute]
 with:

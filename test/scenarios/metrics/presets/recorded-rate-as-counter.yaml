@@ -1,4 +1,4 @@
-scenario: a rate that a rule records for each code, and not for each pod, is refused by its name
+scenario: a recorded rate without a pod label is rejected as `requests`, and the error names the series
 source: metalmatze/slo-libsonnet slo-libsonnet/slo.libsonnet
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

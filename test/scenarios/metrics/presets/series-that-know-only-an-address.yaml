@@ -1,4 +1,4 @@
-scenario: counters that have an address and no pod are refused with the label that is missing
+scenario: "`preset: auto` is rejected when the series have an instance address but no pod label"
 source: https://github.com/oliver006/redis_exporter/pull/344
 base: [deployment, service, httproute, auto-metrics]
 relabel:

@@ -1,4 +1,4 @@
-scenario: a bad version is found by all server errors but two, on every route but that of the probes
+scenario: a bad version is rolled back by selectors that exclude two 5xx codes and the probe routes
 source: https://github.com/grafana/mimir/pull/9004
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a good version of an app with Fiber, which writes its own name into the label service, is released unwarned
+scenario: a good version of a Fiber app that sets its own `service` label is promoted without a warning about the label
 source: https://github.com/mynaparrot/plugNmeet-server/pull/6
 base: [deployment, service, httproute]
 with:

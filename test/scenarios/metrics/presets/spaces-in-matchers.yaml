@@ -1,4 +1,4 @@
-scenario: a bad version is found by matchers with spaces and single quotes
+scenario: a bad version is rolled back by matchers with spaces and single quotes
 source: https://github.com/prometheus/prometheus/issues/2974
 base: [deployment, service, httproute]
 with:

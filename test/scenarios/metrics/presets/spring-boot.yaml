@@ -1,4 +1,4 @@
-scenario: a bad version of an app with Spring Boot and Micrometer is found by the usual preset
+scenario: "`preset: auto` rolls back a bad version of a Spring Boot app with Micrometer"
 source: https://github.com/spring-projects/spring-boot/issues/36911
 base: [deployment, service, httproute, auto-metrics]
 with:

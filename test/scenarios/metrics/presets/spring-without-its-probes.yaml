@@ -1,4 +1,4 @@
-scenario: a bad version is found where the probes of Actuator are left out of what counts
+scenario: a bad version is rolled back by selectors that exclude Spring's Actuator endpoints
 source: https://github.com/spring-projects/spring-framework/issues/31367
 base: [deployment, service, httproute]
 with:

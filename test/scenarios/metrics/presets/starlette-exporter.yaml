@@ -1,4 +1,4 @@
-scenario: a bad version of an app with starlette_exporter is found by its own counter
+scenario: "`preset: auto` rolls back a bad version by the counter of starlette_exporter"
 source: https://github.com/stephenhillier/starlette_exporter/pull/1
 base: [deployment, service, httproute, auto-metrics]
 with:

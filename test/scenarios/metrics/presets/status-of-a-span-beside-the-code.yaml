@@ -1,4 +1,4 @@
-scenario: a bad version is found where one label has the status of the span and another the HTTP code
+scenario: "`preset: auto` rolls back a bad version when one label has the span status and another the HTTP code"
 source: hertz-contrib/obs-opentelemetry, its sample of metrics
 base: [deployment, service, httproute, auto-metrics]
 with:

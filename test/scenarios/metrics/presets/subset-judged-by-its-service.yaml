@@ -1,4 +1,4 @@
-scenario: a metric by the Service, where other versions are behind it too, is told what to select by
+scenario: a metric selected by a Service that also fronts other versions gets a warning to select by pod
 source: docs/metrics/prometheus.md
 with:
   command: plan

@@ -1,4 +1,4 @@
-scenario: a bad version is found by what the proxies of Linkerd count for each Deployment
+scenario: "`preset: auto` rolls back a bad version by Linkerd's per-Deployment proxy metrics"
 source: https://github.com/linkerd/linkerd2/issues/687
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: successes in the place of failures are refused, because all of stable would have failed
+scenario: a `failures` selector that matches successes is rejected, because stable would fail 100% of its requests
 source: https://docs.flagger.app/usage/metrics
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: an app whose times are a summary in microseconds is judged by its failures, and told what is not judged
+scenario: an app with a latency summary is promoted on its error rate, and the report says that a histogram is missing
 source: https://github.com/kolide/fleet/pull/680
 base: [deployment, service, httproute, auto-metrics]
 relabel:

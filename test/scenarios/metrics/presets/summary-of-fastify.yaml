@@ -1,4 +1,4 @@
-scenario: a bad version of an app with Fastify, which keeps only a summary by classes of codes, is found by the usual preset
+scenario: "`preset: auto` rolls back a bad version of a Fastify app that exports only a summary by status class"
 source: https://github.com/SkeLLLa/fastify-metrics/issues/65
 base: [deployment, service, httproute, auto-metrics]
 with:

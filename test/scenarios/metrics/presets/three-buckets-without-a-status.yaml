@@ -1,4 +1,4 @@
-scenario: a slow version of an app with FastAPI is found in a histogram of three buckets
+scenario: "`preset: auto` rolls back a slow version of a FastAPI app whose histogram has three buckets"
 source: https://github.com/LAION-AI/Open-Assistant/pull/1426
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: "a slow version of an app with Jetty is found by the usual preset"
+scenario: "`preset: auto` rolls back a slow version of a Jetty app"
 source: https://github.com/komoot/photon/pull/998
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version of an app whose only histogram ends in the letter of its unit is found by the usual preset
+scenario: "`preset: auto` rolls back a bad version whose only histogram has a one-letter unit suffix"
 source: https://github.com/open-telemetry/opentelemetry-dotnet/issues/4424
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: labels that are only left out need not be there
+scenario: negative matchers on labels that the series do not have are accepted
 source: https://github.com/onyx-dot-app/onyx/pull/8503
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version is found by what the sidecars of Istio count at the pods
+scenario: "`preset: auto` rolls back a bad version by the metrics of its Istio sidecars"
 source: https://github.com/fluxcd/flagger/issues/823
 base: [deployment, service, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a Service as Lens has it, with a slash behind it, is asked through the API server
+scenario: a Prometheus Service in Lens's `namespace/name:port/` form is queried through the API server
 source: https://github.com/lensapp/lens/issues/337
 base: [deployment, service, httproute, auto-metrics]
 with:

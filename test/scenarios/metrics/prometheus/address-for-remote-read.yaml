@@ -1,4 +1,4 @@
-scenario: the address for remote read, with a tenant beside a user of another name, is read as that of the store
+scenario: a remote read URL is accepted as the Prometheus address, with a tenant header and a different username
 source: https://github.com/grafana/mimir/issues/11401
 base: [deployment, service-numeric-target, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: the address of a page with a slash, a hash and a date is that of the store
+scenario: a web UI URL with a `#` fragment and a date is accepted as the Prometheus address
 source: https://github.com/VictoriaMetrics/VictoriaMetrics/issues/5203
 base: [deployment, service, httproute, auto-metrics]
 with:

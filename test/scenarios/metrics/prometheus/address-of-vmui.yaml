@@ -1,4 +1,4 @@
-scenario: the address of the page of VictoriaMetrics is that of the store
+scenario: a VictoriaMetrics vmui URL is accepted as the Prometheus address
 source: https://github.com/VictoriaMetrics/VictoriaMetrics/issues/2066
 base: [deployment, service, httproute, auto-metrics]
 with:

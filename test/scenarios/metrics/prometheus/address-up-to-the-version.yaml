@@ -1,4 +1,4 @@
-scenario: an address that ends with the version of the API is that of the store
+scenario: a URL that ends in `/api/v1` is accepted as the Prometheus address
 source: https://github.com/VictoriaMetrics/VictoriaMetrics/issues/8283
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: "the address of the store is pasted from a request, with its query and time still in it"
+scenario: a pasted request URL with `query` and `time` is accepted as the Prometheus address, and a bad version is rolled back
 source: https://github.com/thanos-io/thanos/issues/1778
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

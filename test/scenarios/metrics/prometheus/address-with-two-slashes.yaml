@@ -1,4 +1,4 @@
-scenario: an address that was joined with two slashes is that of the store
+scenario: an API URL with a doubled slash is accepted as the Prometheus address
 source: https://github.com/VictoriaMetrics/VictoriaMetrics/pull/2511
 base: [deployment, service, httproute, auto-metrics]
 with:

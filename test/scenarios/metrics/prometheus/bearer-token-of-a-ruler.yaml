@@ -1,4 +1,4 @@
-scenario: "a token is given under the key that it has in the configuration of a Thanos Ruler"
+scenario: "`bearer_token`, as in a Thanos Ruler configuration, is accepted in `prometheus-headers`"
 source: https://github.com/thanos-io/thanos/issues/5263
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

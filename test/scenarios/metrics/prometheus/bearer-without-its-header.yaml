@@ -1,4 +1,4 @@
-scenario: a token with the word Bearer and no name of a header reaches the store
+scenario: "`Bearer TOKEN` without a header name in `prometheus-headers` is sent as `Authorization`"
 source: https://github.com/grafana/grafana/issues/23042
 base: [deployment, service, httproute, auto-metrics]
 with:

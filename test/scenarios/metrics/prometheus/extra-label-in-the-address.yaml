@@ -1,4 +1,4 @@
-scenario: an address of VictoriaMetrics whose parameter holds a second equals sign is used
+scenario: a VictoriaMetrics URL whose `extra_label` parameter contains a second `=` is accepted
 source: https://github.com/VictoriaMetrics/VictoriaMetrics/issues/1450
 base: [deployment, service, httproute, auto-metrics]
 with:

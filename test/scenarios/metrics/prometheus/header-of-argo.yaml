@@ -1,4 +1,4 @@
-scenario: a tenant is named as in an AnalysisTemplate
+scenario: a tenant header in AnalysisTemplate `key`/`value` syntax is accepted
 source: https://raw.githubusercontent.com/argoproj/argo-rollouts/v1.10.0/docs/analysis/prometheus.md
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

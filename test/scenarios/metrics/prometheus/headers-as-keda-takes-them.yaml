@@ -1,4 +1,4 @@
-scenario: headers with equals signs and commas, as KEDA takes them, log in and are not shown
+scenario: headers in KEDA's `name=value,name=value` syntax are sent and are not printed
 source: https://github.com/grafana/mimir/issues/9616
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: headers that stand below the key of a chart reach the store
+scenario: headers nested under a `headers` key, as in Helm values, are sent to Prometheus
 source: https://github.com/fluxcd/flagger/issues/1782
 base: [deployment, service, httproute, auto-metrics]
 with:

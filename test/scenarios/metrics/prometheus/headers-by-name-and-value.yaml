@@ -1,4 +1,4 @@
-scenario: a list of names and values, as containers have their variables, reaches the store
+scenario: headers as a list of `name`/`value` pairs are sent to Prometheus
 source: https://github.com/argoproj/argo-rollouts/issues/2925
 base: [deployment, service, httproute, auto-metrics]
 with:

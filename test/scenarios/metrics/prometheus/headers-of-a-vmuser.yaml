@@ -1,4 +1,4 @@
-scenario: headers that are a list of quoted lines, as a VMUser has them, are sent
+scenario: headers as a list of quoted lines, as in a VMUser, are sent to Prometheus
 source: https://github.com/VictoriaMetrics/operator/pull/363
 base: [deployment, service, httproute, auto-metrics]
 with:

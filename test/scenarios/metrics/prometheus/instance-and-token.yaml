@@ -1,4 +1,4 @@
-scenario: "a hosted store is asked with the number of its instance and a token"
+scenario: "`instance-id:token` for a hosted Prometheus is sent as basic authentication"
 source: https://github.com/argoproj/argo-rollouts/issues/2500
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

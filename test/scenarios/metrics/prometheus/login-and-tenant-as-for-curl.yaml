@@ -1,4 +1,4 @@
-scenario: a login and a tenant, written on one line as for curl, are both sent
+scenario: curl's `-u` and `-H` flags on one line in `prometheus-headers` are both sent
 source: https://github.com/grafana/mimir/issues/10178
 base: [deployment, service-numeric-target, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a login with the words of the form in Grafana reaches the store
+scenario: "`User` and `Password`, as in Grafana's data source form, are sent as basic authentication"
 source: https://github.com/GreptimeTeam/docs/pull/708
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: "a login that echo has encoded with a line end is refused with the input that holds it"
+scenario: basic credentials that `echo` encoded with a newline are rejected, and the error names `prometheus-headers`
 source: https://github.com/robusta-dev/krr/issues/335
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: the full name of a Service with its last dot is one for pods only, and is told the address that works
+scenario: an in-cluster Prometheus FQDN with a trailing dot is rejected as unreachable, and the error suggests `service://`
 source: https://github.com/VictoriaMetrics/helm-charts/issues/2380
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: nobody calls the new shop yet
+scenario: "`preset: auto` is rejected when the app has had no traffic yet"
 source: docs/guides/recipes.md
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

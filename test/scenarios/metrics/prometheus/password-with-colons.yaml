@@ -1,4 +1,4 @@
-scenario: "a generated password with colons, a pipe and brackets reaches the store as it is"
+scenario: a password with colons, a pipe and brackets is sent to Prometheus unchanged
 source: https://github.com/NETWAYS/check_prometheus/issues/130
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: the address of a tenant as vmalert takes it, without the last part, is refused with the usual path
+scenario: a VictoriaMetrics tenant URL without `/prometheus` is rejected, and the error suggests the full path
 source: https://github.com/VictoriaMetrics/VictoriaMetrics/pull/1050
 base: [deployment, service-numeric-target, httproute, auto-metrics]
 with:

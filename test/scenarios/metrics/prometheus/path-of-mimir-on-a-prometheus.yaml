@@ -1,4 +1,4 @@
-scenario: the path of Mimir behind the address of a Prometheus is told as the cause of a 404
+scenario: Mimir's `/prometheus` path on a plain Prometheus is rejected, and the error blames the path for the 404
 source: https://github.com/grafana/mimir/issues/7074
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: the address that Grafana has of Prometheus is one for pods only, and is told the one that works
+scenario: an in-cluster Prometheus URL copied from Grafana is rejected as unreachable, and the error suggests `service://`
 source: https://github.com/IBM/operator-sample-go/issues/75
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: the Prometheus of Istio, written with its name and namespace behind service://, is looked for as that Service
+scenario: "`service://prometheus.istio-system` is looked up as the Service `istio-system/prometheus`"
 source: https://github.com/fluxcd/flagger/issues/1005
 base: [deployment-own-registry, service-numeric-target]
 with:

@@ -1,4 +1,4 @@
-scenario: a store that wants a login is told the inputs for one, and its address is not doubted
+scenario: a 401 from Prometheus is rejected with a hint about the authentication inputs, not about the address
 source: https://github.com/argoproj/argo-rollouts/issues/4385
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a store named as the cluster knows it, without http://, is asked through the API server
+scenario: an in-cluster Prometheus host name without a scheme is queried through the API server
 source: https://github.com/opencost/opencost/issues/340
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

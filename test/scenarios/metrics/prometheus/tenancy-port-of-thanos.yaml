@@ -1,4 +1,4 @@
-scenario: "a bad version is found through a Thanos that wants a token and the namespace as a parameter"
+scenario: a bad version is rolled back through a Thanos that requires a token and a `namespace` parameter
 source: https://github.com/snapp-incubator/thanos-federate-proxy/pull/8
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: the tenant and key of a tool for Grafana Cloud, given as headers, are told how a login is written
+scenario: "`tenant-id` and `api-key` as headers are rejected with a 401, and the error shows the `username` syntax"
 source: https://github.com/grafana-cold-storage/grizzly/pull/603
 base: [deployment, service-numeric-target, httproute, auto-metrics]
 with:

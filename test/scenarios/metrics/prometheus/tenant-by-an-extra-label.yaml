@@ -1,4 +1,4 @@
-scenario: an address that holds the store to one team by a parameter judges a bad version
+scenario: a bad version is rolled back through a URL that limits queries to one team with `extra_label`
 source: https://github.com/VictoriaMetrics/VictoriaMetrics/pull/11563
 base: [deployment, service-numeric-target, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a store behind a Service is asked with the header that curl was given
+scenario: a tenant header in curl's `-H` syntax is accepted for a `service://` address
 source: https://grafana.com/docs/mimir/latest/manage/secure/authentication-and-authorization/
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: the path of a token as a header fails to authenticate, and a warning has the header to write
+scenario: "a token file path as a header fails to authenticate, and a warning suggests `Authorization: Bearer`"
 source: https://github.com/pyrra-dev/pyrra/pull/1540
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a token in the angle brackets of a manual fails to authenticate, and a warning names the brackets
+scenario: a token left in angle brackets fails to authenticate and gets a warning
 source: https://github.com/grafana/grafana/pull/126321
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: two labels that tell the replicas of the store apart are given as a list
+scenario: "`replica-labels` accepts a list of two labels, and a bad version is rolled back"
 source: https://github.com/thanos-io/thanos/issues/1174
 base: [deployment, service-numeric-target, httproute]
 with:

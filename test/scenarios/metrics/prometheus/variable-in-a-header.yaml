@@ -1,4 +1,4 @@
-scenario: a shell variable in a header is warned of, with what a workflow writes
+scenario: a shell variable in a header fails to authenticate, and a warning suggests a workflow expression
 source: https://github.com/fluxcd/flagger/issues/1064
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: availability as all less the failed, or 1 where those are absent, promotes a good version
+scenario: a good version is promoted by an availability query that falls back to 1 when the error series is absent
 source: https://github.com/kubernetes-sigs/kubernetes-mixin/pull/226
 base: [deployment-own-registry, service, httproute]
 with:

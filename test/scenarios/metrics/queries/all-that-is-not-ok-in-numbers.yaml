@@ -1,4 +1,4 @@
-scenario: a share of what is not OK, where the statuses are numbers, counts every request and is refused
+scenario: '`status!="OK"` on numeric status codes is rejected, because it counts every request as a failure'
 source: https://github.com/opendatahub-io/odh-dashboard/pull/9274
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a comparison with an hour ago, when the new pods did not exist, is refused with the key that compares with stable
+scenario: a query with `offset 1h`, before the canary's pods existed, is rejected, and the report suggests `max-increase`
 source: https://jquery-angular.wekeepcoding.com/article/16151367/Promotheus+query+to+get+increase+percentage+of+events
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: the argument for the Service, written as its placeholder, sends a bad version back
+scenario: a bad version is rolled back by a query that selects by `{{service}}`
 source: SumitDalavi/gitops-progressive-delivery, k8s/analysis-template.yaml
 base: [deployment, service-unnamed-port, httproute]
 with:

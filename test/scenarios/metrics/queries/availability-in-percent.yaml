@@ -1,4 +1,4 @@
-scenario: a good version without any error is promoted by its availability
+scenario: a good version with no errors is promoted by its availability percentage
 source: https://github.com/prometheus/prometheus/issues/17032
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

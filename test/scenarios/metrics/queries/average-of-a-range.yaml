@@ -1,4 +1,4 @@
-scenario: an average of a range of a gauge is refused with the words of the store
+scenario: "`avg` over a range vector is rejected with Prometheus's own error message"
 source: https://github.com/prometheus/prometheus/issues/2048
 base: [deployment, service, httproute]
 with:

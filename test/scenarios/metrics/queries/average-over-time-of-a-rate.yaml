@@ -1,4 +1,4 @@
-scenario: an average over time of a rate, without a subquery, is refused for the range that it lacks
+scenario: "`avg_over_time` of a rate without a subquery is rejected, because it lacks a range"
 source: https://github.com/prometheus/prometheus/issues/16396
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a good version without any error is promoted by the rate at which it burns the budget
+scenario: a good version with no errors is promoted by its error budget burn rate
 source: https://sre.google/workbook/alerting-on-slos/
 base: [deployment, service, httproute]
 with:

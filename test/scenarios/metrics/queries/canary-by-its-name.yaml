@@ -1,4 +1,4 @@
-scenario: a query with the name of the canary in it is refused with the placeholder for its pods
+scenario: a query that hard-codes the canary's pod names is rejected, and the error suggests `{{pods}}`
 source: https://github.com/fluxcd/flagger/issues/1434
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version is found by a success rate that leaves out the class 5
+scenario: a bad version is rolled back by a success rate that excludes Envoy's status class `5`
 source: an AnalysisTemplate called canary-success-rate for App Mesh, in a public repository
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: comments in a query are as in Prometheus, also behind its end
+scenario: PromQL comments in a query are accepted, including one at the end
 source: https://github.com/facetoe/promformat/issues/11
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

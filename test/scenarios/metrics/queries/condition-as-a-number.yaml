@@ -1,4 +1,4 @@
-scenario: a condition that gives 0 or 1 is a number as any other
+scenario: a `bool` comparison that returns 0 or 1 is accepted as a metric value
 source: https://github.com/argoproj/argo-rollouts/issues/1107
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version is found by counters less their values of a minute ago
+scenario: a bad version is rolled back by a query that subtracts the counters' values at `offset 1m`
 source: https://github.com/grafana/grafana/issues/16612
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a short rate less a long one keeps both ranges, and can fail
+scenario: a query that subtracts rates over two different ranges keeps both ranges, and a bad version is rolled back
 source: a gate on the change of a rate
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

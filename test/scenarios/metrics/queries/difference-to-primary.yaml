@@ -1,4 +1,4 @@
-scenario: a difference to the primary of Flagger is refused with the key that compares with stable
+scenario: a query that subtracts Flagger's primary is rejected, and the error suggests `max-increase`
 source: https://github.com/fluxcd/flagger/issues/739
 base: [deployment, service, httproute]
 with:

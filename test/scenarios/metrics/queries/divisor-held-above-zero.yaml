@@ -1,4 +1,4 @@
-scenario: a good version passes a share whose divisor is held above zero
+scenario: a good version passes an error ratio with `clamp_min` on its denominator and `or vector(0)` on both sides
 source: Sagar2005918/easy-devops-platform, k8s/analysis-template.yaml
 base: [deployment, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a good version without any error is promoted by a share whose divisor is kept above zero
+scenario: a good version with no errors is promoted by a ratio with `clamp_min` on its denominator
 source: https://www.esb1995.com/en/courses/devops-engineering/lessons/62LxkZ20
 base: [deployment, service, httproute]
 with:

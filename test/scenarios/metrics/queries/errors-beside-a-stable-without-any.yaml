@@ -1,4 +1,4 @@
-scenario: a bad version whose errors are compared with a stable that has none goes back, and a limit is advised
+scenario: a bad version is rolled back for lack of data if `max-increase` has no stable errors, and the report suggests `max`
 source: https://github.com/spinnaker/kayenta/issues/377
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a good version without any error is promoted by errors over the sum of errors and successes
+scenario: a good version with no errors is promoted by errors divided by the sum of errors and successes
 source: https://github.com/grafana/rollout-operator/pull/479
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version goes back by failures a second of an alert, summed over its pods
+scenario: a bad version is rolled back by an alert's failures per second, summed over its pods
 source: Anton60hp/HighLoad, k8s/prometheus-rules.yaml
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version is rolled back by the usual share of errors, which stable never had
+scenario: a bad version is rolled back by a standard error ratio when stable has never had an error
 source: https://github.com/fluxcd/flagger/issues/1365
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

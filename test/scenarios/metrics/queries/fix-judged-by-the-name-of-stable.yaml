@@ -1,4 +1,4 @@
-scenario: the fix for a failing stable is promoted by a query over five minutes that knows stable by its name, and the updated stable is judged without the old version
+scenario: a fix for a failing stable is promoted by a 5-minute query by `{{deployment}}`, ignoring the old version's errors
 source: an alert's query, with its fixed window, as the limit of a release during an incident
 base: [deployment, service-numeric-target, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: the fix for a failing stable is promoted by a query over five minutes, which the old pods of stable fill with failures
+scenario: a fix for a failing stable is promoted by a 5-minute query by `{{pods}}`, ignoring the old pods' errors
 source: an alert's query, with its fixed window, as the limit of a release during an incident
 base: [deployment, service-numeric-target, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: good requests by valid ones, which leave out those of bad clients, release a good version
+scenario: a good version is promoted by a success rate that excludes 4xx responses from both sides
 source: https://github.com/VictoriaMetrics/VictoriaMetrics/issues/1215
 base: [deployment-own-registry, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: gRPC status 2 is an error, not a success
+scenario: gRPC status 2 (UNKNOWN) is treated as an error, not as an HTTP 2xx success
 source: https://github.com/grpc/grpc/blob/master/doc/statuscodes.md
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a division that is guarded against no requests is a share as any other
+scenario: an error ratio whose denominator is guarded by `> 0` is accepted
 source: https://github.com/slok/sloth/issues/133
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

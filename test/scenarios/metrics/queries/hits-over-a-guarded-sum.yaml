@@ -1,4 +1,4 @@
-scenario: a good version is promoted by successes over a sum of successes and failures that is held above zero
+scenario: a good version is promoted by successes divided by successes plus failures, guarded by `> 0`
 source: https://github.com/tokuhirom/dashyard/pull/70
 base: [deployment, service, httproute]
 with:

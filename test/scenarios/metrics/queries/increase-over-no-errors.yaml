@@ -1,4 +1,4 @@
-scenario: a share of errors that may rise by a fifth, where stable has none, is told before the start what would stop a bad version
+scenario: "`max-increase` on an error ratio that is 0 for stable gets a warning that suggests `max`"
 source: docs/metrics/prometheus.md, `max-increase` alone
 base: [deployment, service-numeric-target, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: "a good version is promoted by instant rates that are summed by Deployment"
+scenario: a good version is promoted by `irate` summed by Deployment
 source: https://github.com/linkerd/linkerd2/issues/687
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version is found by the irate of what callers count for the full host name of each Service
+scenario: a bad version is rolled back by the `irate` of Istio's client-side metrics, selected by the Service's FQDN
 source: https://github.com/argoproj/argo-rollouts/issues/1591
 base: [deployment-own-registry, service]
 with:

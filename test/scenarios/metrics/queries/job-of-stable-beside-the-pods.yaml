@@ -1,4 +1,4 @@
-scenario: a job that a monitor calls after the Service of stable, left beside the pods, is refused before users move
+scenario: a query with `{{pods}}` and a `job` label that only stable's series have is rejected before traffic shifts
 source: amitopenwriteup/payments-api, k8s/analysis-template.yaml
 base: [deployment, service-unnamed-port, httproute]
 with:

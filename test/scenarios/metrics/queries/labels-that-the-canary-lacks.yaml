@@ -1,4 +1,4 @@
-scenario: a query by a label that only stable's pods have would promote a bad version, and is refused
+scenario: a query on a label that only stable's pods have is rejected, because it would promote a bad version
 source: https://github.com/fluxcd/flagger/issues/839
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a new canary meets a minimum rate before its range is filled
+scenario: a new canary meets a minimum request rate before it has run for the query's 5-minute range
 source: a minimum of traffic with the usual range of a dashboard
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

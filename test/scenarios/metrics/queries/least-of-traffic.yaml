@@ -1,4 +1,4 @@
-scenario: a good version is promoted by the requests that it must get
+scenario: a good version is promoted by a minimum request rate
 source: https://github.com/fluxcd/flagger/issues/1353
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a good version is promoted by a success rate that may be 10% below that of stable
+scenario: "a good version is promoted by a success rate with `max-decrease: 10%`"
 source: docs/guides/business-metrics.md
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: the mean of what a model answers may lie a quarter above that of stable
+scenario: "a good ML model is promoted by its mean prediction with `max-increase: 25%`"
 source: amizh-labs/WhenTaxi, k8s/analysis-template.yaml
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a good model passes a least mean of a gauge, taken from an alert
+scenario: a good ML model passes a minimum on the average of a confidence gauge
 source: AdilQuantum/nexus-mlops-platform, k8s/prometheus-rules.yaml
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a good version without any error is promoted by the mean of the shares of its pods
+scenario: a good version with no errors is promoted by the average of its per-pod error ratios
 source: https://agent-zone.pages.dev/knowledge/observability/promql-essentials
 base: [deployment, service, httproute]
 with:

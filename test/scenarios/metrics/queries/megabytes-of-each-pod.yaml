@@ -1,4 +1,4 @@
-scenario: memory for each pod is refused with the greatest of them, which does not grow with their number
+scenario: a per-pod memory query is rejected, and the error suggests `max`, which does not grow with the pod count
 source: https://grokdatum.github.io/grokdevops-wiki/library/topics/alerting-rules/street_ops
 base: [deployment, service, httproute]
 with:

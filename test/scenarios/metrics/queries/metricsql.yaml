@@ -1,4 +1,4 @@
-scenario: a query in MetricsQL is refused by a Prometheus in its own words, before anything is written
+scenario: a MetricsQL query that Prometheus cannot parse is rejected before anything is written
 source: https://docs.victoriametrics.com/victoriametrics/metricsql/
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

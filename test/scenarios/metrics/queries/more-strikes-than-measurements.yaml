@@ -1,4 +1,4 @@
-scenario: a tolerance that no step has time to exceed is warned of, with the key that holds
+scenario: a `failure-limit` that no step is long enough to exceed gets a warning that suggests `failed-checks`
 source: Pmacoy/k8s-canary-pipeline, k8s/analysis-template.yaml
 base: [deployment, service, httproute]
 with:

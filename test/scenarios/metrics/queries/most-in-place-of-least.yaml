@@ -1,4 +1,4 @@
-scenario: a success rate with its limit on the wrong side is refused with the right one
+scenario: a success rate with `max` instead of `min` is rejected, and the error suggests `min`
 source: https://github.com/argoproj/argo-rollouts/issues/363
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a good version without any error is promoted by the usual share of errors
+scenario: a good version with no error series is promoted by a standard error ratio
 source: https://github.com/fluxcd/flagger/issues/1365
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

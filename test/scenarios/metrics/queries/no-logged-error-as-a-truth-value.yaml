@@ -1,4 +1,4 @@
-scenario: a query that is 1 while no error was logged finds a bad version
+scenario: a bad version is rolled back by a `bool` query that is 1 while no error has been logged
 source: https://github.com/fluxcd/flagger/issues/1609
 base: [deployment-own-registry, service, httproute]
 with:

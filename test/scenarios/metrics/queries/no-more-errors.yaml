@@ -1,4 +1,4 @@
-scenario: a version without errors is no more than 20 % above a stable without any
+scenario: "a version with no errors passes `max-increase: 20%` when stable has none either"
 source: a measured metric with max-increase
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

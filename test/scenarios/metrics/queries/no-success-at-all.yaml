@@ -1,4 +1,4 @@
-scenario: a version that fails every request is rolled back by a share of successes, of which it has no series
+scenario: a version that fails every request is rolled back by a success rate, although it has no success series
 source: the success rate as Flagger's and Argo Rollouts' examples write it, and a version that cannot reach its database
 base: [deployment, service-numeric-target, httproute]
 with:

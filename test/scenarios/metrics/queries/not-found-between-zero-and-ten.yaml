@@ -1,4 +1,4 @@
-scenario: a good version of one workload is promoted by a percentage of 404 that may be from 0 to 10
+scenario: a good version is promoted by an Istio query for its percentage of 404s, with a range of 0 to 10
 source: https://github.com/fluxcd/flagger/issues/1180
 with:
   image: ghcr.io/acme/reviews-v1:2

@@ -1,4 +1,4 @@
-scenario: a good version is promoted by its percentage of pages that were not found
+scenario: a good version is promoted by its percentage of 404 responses
 source: https://github.com/fluxcd/flagger/issues/1005
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a good version without any error is promoted by the number of its errors
+scenario: a good version with no errors is promoted by its error count
 source: https://github.com/fluxcd/flagger/issues/1365
 base: [deployment, service, httproute]
 with:

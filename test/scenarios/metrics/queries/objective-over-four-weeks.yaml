@@ -1,4 +1,4 @@
-scenario: the share of good requests over the 28 days of an objective rolls a bad version back
+scenario: a bad version is rolled back by an SLO success rate with a 28-day range
 source: https://github.com/VictoriaMetrics/VictoriaMetrics/issues/1215
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a success rate whose both sides are filled and clamped finds a bad version
+scenario: a bad version is rolled back by a success rate that uses `or vector(0)` and `clamp_min`
 source: https://github.com/kumahq/kuma/pull/16493
 base: [deployment, service-numeric-target, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a share of the status 200 alone sends a bad version back after three bad measurements are forgiven
+scenario: a bad version is rolled back by its ratio of status 200, after `failure-limit` tolerates three bad measurements
 source: changken/eks-app, k8s/analysis-template.yaml
 base: [deployment, service-unnamed-port, httproute]
 with:

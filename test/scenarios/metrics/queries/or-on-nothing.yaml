@@ -1,4 +1,4 @@
-scenario: a bad version goes back by a share that is filled with or on()
+scenario: a bad version is rolled back by an error ratio that uses `or on() vector(0)`
 source: inno-devops-labs/SRE-Intro, k8s/analysis-template.yaml
 base: [deployment, service, httproute]
 with:

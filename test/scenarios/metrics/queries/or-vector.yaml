@@ -1,4 +1,4 @@
-scenario: errors that are filled in with a zero are compared, whatever the capitals
+scenario: a query with `OR vector(0)` in capitals and a `bool` comparison is accepted
 source: https://github.com/argoproj/argo-rollouts/issues/1107
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a pattern behind != leaves every failure in, and is refused
+scenario: a regex after `!=` is rejected, because it excludes no failures, and the error suggests `!~`
 source: https://github.com/fluxcd/flagger/issues/610
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a good version is promoted by its percentage of 200
+scenario: a good version is promoted by its percentage of 200 responses
 source: https://github.com/fluxcd/flagger/issues/795
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

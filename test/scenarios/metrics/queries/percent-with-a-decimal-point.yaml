@@ -1,4 +1,4 @@
-scenario: a success rate times 100.0 keeps its limit of 99%
+scenario: "`min: 99%` is read as 99 when the query multiplies by `100.0`, and a bad version is rolled back"
 source: a success rate whose factor is written as a float
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: the pods behind an equals sign, as a dashboard for one server has it, are read as a pattern and find a bad version
+scenario: '`pod="{{pods}}"` is read as a regex match, and a bad version is rolled back'
 source: https://github.com/AppMetrics/Prometheus/issues/43
 base: [deployment-own-registry, service, httproute]
 with:

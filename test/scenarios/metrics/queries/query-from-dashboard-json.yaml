@@ -1,4 +1,4 @@
-scenario: a query with the backslashes that the JSON of a dashboard has before its quotes finds a bad version
+scenario: a query with backslash-escaped quotes from dashboard JSON is accepted, and a bad version is rolled back
 source: https://github.com/opendatahub-io/kserve/pull/1457
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a good version is promoted by the errors since a minute ago, when its pods did not exist
+scenario: a good version is promoted by a query with `offset 1m`, although its pods did not exist a minute ago
 source: https://github.com/fluxcd/flagger/issues/1147
 base: [deployment, service, httproute]
 with:

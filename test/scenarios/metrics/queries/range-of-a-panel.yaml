@@ -1,4 +1,4 @@
-scenario: the whole range of a dashboard is read as the window
+scenario: Grafana's `$__range` is read as `{{window}}`
 source: https://github.com/chainstacklabs/compare-dashboard-functions/pull/70
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a good version is promoted between a least and a greatest number of series
+scenario: a good version is promoted when a series count is between `min` and `max`
 source: https://github.com/fluxcd/flagger/pull/424
 base: [deployment, service, httproute]
 with:

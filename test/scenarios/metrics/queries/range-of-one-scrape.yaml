@@ -1,4 +1,4 @@
-scenario: a range of one scrape gives no rate, and is refused with the cause
+scenario: a range shorter than two scrape intervals is rejected, because `rate` returns nothing
 source: https://github.com/fluxcd/flagger/issues/839
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a query that gives a number for each pod is refused with how to make one of them
+scenario: a query that returns one value per pod is rejected, and the error suggests `sum`
 source: https://github.com/fluxcd/flagger/issues/610
 base: [deployment, service, httproute]
 with:

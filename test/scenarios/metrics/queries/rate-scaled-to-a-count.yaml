@@ -1,4 +1,4 @@
-scenario: a good version passes a rate of failures that is scaled to a count and may not exceed 0
+scenario: "a good version passes `max: 0` on a failure rate that is scaled to a count"
 source: https://github.com/ministryofjustice/cloud-platform-environments/pull/28408
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a ratio that a rule should have recorded, and has not, is named
+scenario: a query for a recording rule that has no series is rejected, and the error names the series
 source: https://sloth.dev/examples/default/getting-started/
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: rejected requests by the label of the app, which the canary does not have, are refused with the placeholder
+scenario: a query on an `app` label that the canary does not have is rejected, and the error suggests `{{pods}}`
 source: https://github.com/fluxcd/flagger/issues/402
 base: [deployment, service]
 with:

@@ -1,4 +1,4 @@
-scenario: "a floor for the requests of the whole Ingress is warned of: it cannot tell the versions apart"
+scenario: a minimum request rate for the whole Ingress gets a warning, because it cannot separate the versions
 source: https://github.com/prometheus/prometheus/issues/7826
 base: [deployment, service, ingress]
 with:

@@ -1,4 +1,4 @@
-scenario: restarts of each pod are several numbers, and the query is told to make one of them
+scenario: a per-pod restart query is rejected, and the error suggests `sum`
 source: YShimy/demo-app, k8s/analysis-template.yaml
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a share for a label that only Argo Rollouts gave, guarded on both sides, would pass every version and is refused
+scenario: a query on a `role` label that only Argo Rollouts set is rejected, because its fallbacks would pass every version
 source: https://github.com/zimmertr/Kubernetes-Manifests/pull/662
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a share of the numbers of samples, over the range of a dashboard, finds a bad version
+scenario: a bad version is rolled back by a ratio of `count_over_time` over Grafana's `$__range`
 source: https://github.com/chainstacklabs/compare-dashboard-functions/pull/85
 base: [deployment-own-registry, service, httproute]
 with:

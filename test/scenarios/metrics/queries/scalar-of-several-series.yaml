@@ -1,4 +1,4 @@
-scenario: a divisor that is the scalar of several series is never a number, and is refused for that
+scenario: "`scalar` of several series as the denominator is rejected, and the error suggests `scalar(sum(…))`"
 source: https://github.com/kubernetes-sigs/kubernetes-mixin/pull/855
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a score that only a job of the old analysis pushed is refused by its name
+scenario: a query for a score that only a Job of the previous analysis pushed is rejected, and the error names the metric
 source: Mazen-Bahgat/sentiment-mlops-pipeline, k8s/analysis-template.yaml
 base: [deployment, service-unnamed-port, httproute]
 with:

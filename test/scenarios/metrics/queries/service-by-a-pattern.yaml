@@ -1,4 +1,4 @@
-scenario: a pattern that ends with stable's name never sees the canary, and is refused
+scenario: a regex that ends in stable's name is rejected, because it never matches the canary
 source: https://github.com/stefanprodan/podinfo/blob/master/docs/3-monitoring.md
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a query by the name that OpenTelemetry gives to both versions is refused with the placeholder
+scenario: a query on the OpenTelemetry `service_name` that both versions share is rejected, and the error suggests `{{pods}}`
 source: https://opentelemetry.io/docs/specs/semconv/resource/#service
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: "a good version without any error is promoted by a share that is summed by its one job"
+scenario: a good version with no errors is promoted by an error ratio summed by its only `job`
 source: https://www.esb1995.com/en/courses/devops-engineering/lessons/62LxkZ20
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

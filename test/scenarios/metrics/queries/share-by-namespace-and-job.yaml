@@ -1,4 +1,4 @@
-scenario: a good version is promoted by a share that is summed by namespace and job, and is 0 before the first failure
+scenario: a good version is promoted by an error ratio that is summed by namespace and job and defaults to 0
 source: https://github.com/Soju06/codex-lb/pull/1522
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version is found by a percentage that is capped against infinity and filled with zeros
+scenario: a bad version is rolled back by an error percentage that filters out infinity and defaults to 0
 source: https://github.com/SigNoz/signoz/issues/1941
 base: [deployment, service, httproute]
 with:

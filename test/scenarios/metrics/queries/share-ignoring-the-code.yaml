@@ -1,4 +1,4 @@
-scenario: a good version without any error is promoted by the greatest share that ignores the code
+scenario: a good version with no errors is promoted by the `max` of a ratio that uses `ignoring (code)`
 source: https://github.com/grafana/grafana/pull/43116
 base: [deployment, service, httproute]
 with:

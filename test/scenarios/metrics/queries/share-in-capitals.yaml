@@ -1,4 +1,4 @@
-scenario: a bad version is found by a share whose grouping is in capitals
+scenario: a bad version is rolled back by an error ratio with `BY` in capitals
 source: prometheus/prometheus, promql/testdata/operators.test
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a good version is promoted by the increase of one code that never came, against all requests
+scenario: a good version is promoted by its percentage of 503s when that status has never occurred
 source: https://example-a.com/answer/74532062
 base: [deployment, service, httproute]
 with:

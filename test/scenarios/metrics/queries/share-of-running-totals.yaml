@@ -1,4 +1,4 @@
-scenario: "a bad version is found by a share of counters that has no rate"
+scenario: a bad version is rolled back by a ratio of raw counters without `rate`
 source: https://github.com/scality/cloudserver/pull/4116
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a share of successes that selects no version is warned of, with the placeholder
+scenario: a success rate that selects neither version gets a warning that suggests `{{pods}}`
 source: AnuragBaiju/self-healing-gitops-platform, k8s/analysis-template.yaml
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a good version is promoted by a share that falls back on a truth value in place of NaN
+scenario: a good version is promoted by an error percentage that falls back to a `bool` comparison instead of NaN
 source: https://github.com/etcd-io/etcd/pull/10629
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: the query of an objective over four weeks finds a bad version
+scenario: a bad version is rolled back by an SLO error ratio of `increase` over 28 days
 source: https://github.com/prometheus/prometheus/issues/7922
 base: [deployment-own-registry, service, httproute]
 with:

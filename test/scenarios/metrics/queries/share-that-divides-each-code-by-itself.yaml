@@ -1,4 +1,4 @@
-scenario: a percentage without sums, in which each failing series is divided by itself, is refused with the sum that it needs
+scenario: an error percentage without `sum`, which divides each series by itself, is rejected, and the error suggests `sum`
 source: https://github.com/prometheus-operator/prometheus-operator/issues/1777
 base: [deployment-own-registry, service, httproute]
 with:

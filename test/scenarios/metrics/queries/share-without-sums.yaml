@@ -1,4 +1,4 @@
-scenario: a share without sums divides each failure by itself, and is refused
+scenario: an error ratio without `sum`, which divides each series by itself, is rejected
 source: https://github.com/fluxcd/flagger/issues/610
 base: [deployment, service, httproute]
 with:

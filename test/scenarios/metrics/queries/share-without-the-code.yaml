@@ -1,4 +1,4 @@
-scenario: a share that only sums the code away has a number for each pod, and is refused before the first error shows it
+scenario: a ratio with `sum without (code)` is rejected for returning one value per pod, even before the first error
 source: https://github.com/grafana/grafana/pull/63382
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a share that sums only the status away has a value for each pod, and is refused before the start
+scenario: a ratio with `sum without (status)` is rejected in pre-flight, because it returns one value per pod
 source: https://pcatests.com/training/basic-querying/one-to-one-matching
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: "a bad version is found by what Kong counts for each Service, without a label for its pods"
+scenario: a bad version is rolled back by Kong's per-Service counter, which has no label for the app's pods
 source: https://github.com/fluxcd/flagger/issues/795
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

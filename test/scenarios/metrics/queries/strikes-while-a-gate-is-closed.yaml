@@ -1,4 +1,4 @@
-scenario: a bad version goes back at its fifth bad measurement while its step waits for an approval
+scenario: a bad version is rolled back at its fifth bad measurement while the step waits for approval
 source: https://github.com/fluxcd/flagger/issues/1801
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a success rate by the name of the Ingress is warned of, and its limit holds for both versions together
+scenario: a success rate selected by Ingress name gets a warning, and its threshold applies to both versions combined
 source: https://github.com/fluxcd/flagger/issues/689
 base: [deployment-own-registry, service, ingress]
 with:

@@ -1,4 +1,4 @@
-scenario: a success rate that is 1 without data still shows a bad version
+scenario: a bad version is rolled back by a success rate that defaults to 1 without data
 source: https://github.com/opendatahub-io/models-as-a-service/pull/854
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: successes by a label that no series has are all requests, and refused
+scenario: a success selector that negates a missing label is rejected, because it matches every request
 source: MetricTemplates that ask envoy_cluster_upstream_rq_total for a code
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a share of 2xx with brackets around each side sends a bad version back
+scenario: a bad version is rolled back by a 2xx ratio with parentheses around each side
 source: JeswinDcoutho/Project2, k8s/analysis-template.yaml
 base: [deployment, service-unnamed-port, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a share that sums without the instance and the class of the status passes a good version
+scenario: a good version passes an error ratio that uses `sum without` for the instance and the status class
 source: https://github.com/alphagov/prometheus-aws-configuration-beta/pull/463
 base: [deployment, service-numeric-target, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: "a share whose two sums keep different labels never has a value, and is refused"
+scenario: a ratio whose two sums keep different labels is rejected, because its result is always empty
 source: https://github.com/prometheus/prometheus/issues/17032
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

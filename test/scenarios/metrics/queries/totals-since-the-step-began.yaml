@@ -1,4 +1,4 @@
-scenario: a bad version with two requests a second is found by its totals since the step began
+scenario: a bad version with two requests per second is rolled back by `increase` over `{{window}}`
 source: https://github.com/argoproj/argo-rollouts/issues/179
 base: [deployment, service, httproute]
 with:

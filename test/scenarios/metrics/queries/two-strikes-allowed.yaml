@@ -1,4 +1,4 @@
-scenario: a bad version goes back though two bad measurements are tolerated
+scenario: a bad version is rolled back even though `failure-limit` tolerates two bad measurements
 source: Pmacoy/k8s-canary-pipeline, k8s/analysis-template.yaml
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a query for a label version that the pods do not have is refused with that label
+scenario: a query on a `version` label that the pods do not have is rejected, and the error suggests `{{pods}}`
 source: code-with-rv/sre-progressive-canary, k8s/analysis-template.yaml
 base: [deployment, service, httproute]
 with:

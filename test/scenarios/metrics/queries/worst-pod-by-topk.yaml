@@ -1,4 +1,4 @@
-scenario: a bad version is found by the share of errors of its worst pod
+scenario: a bad version is rolled back by the error ratio of its worst pod
 source: https://kube-dojo.github.io/k8s/pca/module-1.1-promql-deep-dive/
 base: [deployment, service, httproute]
 with:

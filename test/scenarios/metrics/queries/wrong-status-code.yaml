@@ -1,4 +1,4 @@
-scenario: a share of errors by a code that never comes is refused, and no pass
+scenario: an error ratio on `code="5xx"`, which can never match, is rejected instead of always passing
 source: a dashboard of another framework
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

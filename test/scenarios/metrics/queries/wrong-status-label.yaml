@@ -1,4 +1,4 @@
-scenario: a share of errors by a label that no series has is refused, and no pass
+scenario: an error ratio on a label that no series has is rejected instead of always passing
 source: a dashboard of another framework
 base: [deployment-own-registry, service-unnamed-port, httproute]
 with:

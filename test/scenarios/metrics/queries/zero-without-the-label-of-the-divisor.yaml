@@ -1,4 +1,4 @@
-scenario: a good version passes a share whose zero lacks the label that both sides are summed by
+scenario: a good version passes a ratio whose `vector(0)` fallback lacks the label that both sides are summed by
 source: https://github.com/kubernetes-sigs/kubernetes-mixin/issues/865
 base: [deployment, service, httproute]
 with:

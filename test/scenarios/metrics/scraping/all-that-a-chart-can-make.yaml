@@ -1,4 +1,4 @@
-scenario: an app whose chart has made an autoscaler, a budget, a policy and a monitor for it
+scenario: an app whose chart includes an autoscaler, a PodDisruptionBudget, a NetworkPolicy and a monitor is promoted
 source: https://github.com/stakater/application/pull/408
 with:
   image: ghcr.io/acme/web:2

@@ -1,4 +1,4 @@
-scenario: an app of a general chart, without declared ports and with a monitor that selects by version, is released
+scenario: an app from a generic chart, with no declared ports and a monitor that selects by version, is promoted
 source: stakater/application, application/templates/deployment.yaml
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a chart whose monitor names a target port is released without a route being named
+scenario: a chart whose ServiceMonitor uses `targetPort` is promoted without the input `route`
 source: chartmuseum/charts, src/chartmuseum
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a server that is scraped through a second Service is released with a copy of that, and told of its worker
+scenario: a server scraped through a second Service is promoted with a copy of that Service, and the report names its worker
 source: goauthentik/helm, charts/authentik
 base: [auto-metrics]
 with:

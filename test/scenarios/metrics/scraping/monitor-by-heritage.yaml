@@ -1,4 +1,4 @@
-scenario: a registry with an image of the library, whose monitor selects by heritage, is released
+scenario: a Docker registry whose ServiceMonitor selects by the `heritage` label is promoted
 source: twuni/docker-registry.helm, templates/deployment.yaml
 base: [auto-metrics]
 with:

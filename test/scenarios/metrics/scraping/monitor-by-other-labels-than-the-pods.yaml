@@ -1,4 +1,4 @@
-scenario: an autoscaled image proxy whose Service has another app label than its pods is released
+scenario: an autoscaled image proxy whose Service has a different `app` label than its pods is promoted
 source: imgproxy/imgproxy-helm, imgproxy/templates/service-monitor.yaml
 base: [auto-metrics]
 with:

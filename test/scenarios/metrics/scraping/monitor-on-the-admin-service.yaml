@@ -1,4 +1,4 @@
-scenario: the public side is released where only the Service for admins is scraped, and the canary gets a copy of that and of its monitor
+scenario: when only the admin Service is scraped, the canary gets copies of it and its ServiceMonitor, and is promoted
 source: ory/k8s, helm/charts/hydra/templates/service-admin.yaml
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a tracking server whose ServiceMonitor lies in the namespace of Prometheus
+scenario: an MLflow server whose ServiceMonitor is in Prometheus's namespace is promoted
 source: https://github.com/community-charts/helm-charts/blob/HEAD/charts/mlflow/templates/servicemonitor.yaml
 base: [auto-metrics]
 with:

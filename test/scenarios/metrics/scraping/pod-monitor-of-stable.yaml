@@ -1,4 +1,4 @@
-scenario: a PodMonitor that selects by the app's label scrapes the new pods too
+scenario: a PodMonitor that selects by the app label also scrapes the canary pods
 source: https://github.com/fluxcd/flagger/issues/1473
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web

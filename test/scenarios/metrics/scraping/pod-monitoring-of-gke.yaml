@@ -1,4 +1,4 @@
-scenario: a PodMonitoring of Google's managed Prometheus that selects by the app's label scrapes the new pods too
+scenario: a Google Managed Prometheus PodMonitoring that selects by the app label also scrapes the canary pods
 source: https://github.com/prometheus-community/helm-charts/issues/1540
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: the Grafana of kube-prometheus, with its policy and monitor, is released behind nginx
+scenario: kube-prometheus's Grafana, with its NetworkPolicy and ServiceMonitor, is promoted behind ingress-nginx
 source: prometheus-operator/kube-prometheus, manifests/grafana-networkPolicy.yaml
 base: [auto-metrics]
 with:

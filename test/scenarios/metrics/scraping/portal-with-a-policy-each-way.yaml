@@ -1,4 +1,4 @@
-scenario: a chart with one policy for each direction, and a monitor by all its labels, is released
+scenario: a chart with separate ingress and egress NetworkPolicies and a monitor that selects by all labels is promoted
 source: backstage/charts, charts/backstage
 with:
   image: ghcr.io/acme/web:2

@@ -1,4 +1,4 @@
-scenario: a ServiceMonitor that selects by the label of the Service scrapes the new pods too
+scenario: a ServiceMonitor that selects by the Service's label also scrapes the canary pods
 source: https://github.com/MicrosoftDocs/azure-devops-docs/issues/12867
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web

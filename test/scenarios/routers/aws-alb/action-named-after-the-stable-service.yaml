@@ -1,4 +1,4 @@
-scenario: an action of an ALB that is named after the stable Service, on port 443, is split
+scenario: a release through an ALB action that is named after the stable Service, on port 443, is promoted
 source: https://github.com/argoproj/argo-rollouts/issues/1640
 with:
   image: ghcr.io/acme/app:2

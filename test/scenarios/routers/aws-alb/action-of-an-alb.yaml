@@ -1,4 +1,4 @@
-scenario: an Ingress of AWS whose action leads to the Service
+scenario: "`command: plan` discovers an ALB Ingress whose action forwards to the Service"
 source: https://github.com/kubernetes-sigs/aws-load-balancer-controller/issues/2583
 base: [deployment, service]
 with:

@@ -1,4 +1,4 @@
-scenario: an action of an ALB that names the port of the pods, which the Service has not, is refused
+scenario: an ALB action that uses the container port instead of a Service port is rejected
 source: https://github.com/kubernetes-sigs/aws-load-balancer-controller/issues/2538
 base: [deployment-own-registry, service]
 with:

@@ -1,4 +1,4 @@
-scenario: an action of AWS with conditions, keys in capitals and its port as text is planned
+scenario: "`command: plan` accepts an ALB action with conditions, capitalised keys and its port as a string"
 source: https://github.com/kubernetes-sigs/aws-load-balancer-controller/pull/1088
 base: [deployment-own-registry, service-numeric-target]
 with:

@@ -1,4 +1,4 @@
-scenario: two Ingresses of one ALB group whose actions lead to two named ports of the Service
+scenario: a release through two Ingresses of one ALB group, whose actions use two named Service ports, is promoted
 source: https://github.com/argoproj/argo-rollouts/issues/3128
 base: [deployment-own-registry, service]
 with:

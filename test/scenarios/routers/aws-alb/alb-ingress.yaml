@@ -1,4 +1,4 @@
-scenario: an Ingress of class alb without an action annotation
+scenario: an ALB Ingress without an action annotation is rejected, and the error shows the annotation to add
 source: eksctl, AWS Load Balancer Controller
 base: [deployment, service]
 ends: rejected route-unsupported

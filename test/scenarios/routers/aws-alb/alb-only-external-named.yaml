@@ -1,4 +1,4 @@
-scenario: of an external and an internal load balancer one is named, and the other is told of
+scenario: when `route` names only the external ALB Ingress, the release is promoted and the report names the internal one
 source: https://github.com/argoproj/argo-rollouts/issues/710
 base: [deployment-own-registry, service]
 with:

@@ -1,4 +1,4 @@
-scenario: an Ingress of AWS whose action stands under another prefix is refused with that annotation
+scenario: an ALB action under a custom annotation prefix is rejected, and the error names the annotation
 source: https://github.com/argoproj/argo-rollouts/pull/444
 base: [deployment, service]
 with:

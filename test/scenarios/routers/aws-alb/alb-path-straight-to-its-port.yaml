@@ -1,4 +1,4 @@
-scenario: an ALB whose path leads straight to a Service on port 4001 is told the action to write
+scenario: an ALB path that points directly to a Service on port 4001 is rejected, and the error shows the action to add
 source: https://github.com/argoproj/argo-rollouts/issues/1480
 base: [deployment, service]
 with:

@@ -1,4 +1,4 @@
-scenario: an Ingress of AWS with a redirect action and sticky targets, whose new action is not sticky, is told what to add
+scenario: an ALB Ingress with sticky targets and a non-sticky action is rejected, with a hint about target group stickiness
 source: https://github.com/kubernetes-sigs/aws-load-balancer-controller/issues/2439
 base: [deployment-own-registry, service-numeric-target]
 with:

@@ -1,4 +1,4 @@
-scenario: an Ingress of AWS that leads to ports of the nodes, as it does by default, is refused with the target type to set
+scenario: an ALB Ingress with the default target type `instance` is rejected, and the error suggests `ip`
 source: https://github.com/aws/eks-charts/issues/702
 base: [deployment, service]
 ends: rejected route-unsupported

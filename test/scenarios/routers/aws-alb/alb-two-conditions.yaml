@@ -1,4 +1,4 @@
-scenario: an Ingress of AWS with two actions to the Service, one by a header and one by a method
+scenario: a release through an ALB Ingress with two actions for the Service, by header and by method, is promoted
 source: https://github.com/argoproj/argo-rollouts/issues/2998
 base: [deployment-own-registry, service]
 ends: promoted completed

@@ -1,4 +1,4 @@
-scenario: an Ingress of AWS whose users log in at Cognito
+scenario: a release through an ALB Ingress with Cognito authentication is promoted
 source: https://github.com/kubernetes-sigs/aws-load-balancer-controller/issues/1998
 base: [deployment, service]
 ends: promoted completed

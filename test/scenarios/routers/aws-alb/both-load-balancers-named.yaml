@@ -1,4 +1,4 @@
-scenario: an external and an internal load balancer of AWS are split together
+scenario: an external and an internal ALB Ingress listed in `route` are split together
 source: https://github.com/argoproj/argo-rollouts/issues/2471
 base: [deployment, service]
 with:

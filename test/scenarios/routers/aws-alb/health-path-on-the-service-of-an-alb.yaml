@@ -1,4 +1,4 @@
-scenario: a Service with a health check of its own for the ALB is released
+scenario: a Service with its own ALB health check annotations is promoted
 source: https://github.com/kubernetes-sigs/aws-load-balancer-controller/issues/541
 base: [deployment, service]
 ends: promoted completed

@@ -1,4 +1,4 @@
-scenario: one pod behind the action of an ALB gets a tenth, and the job ends there for a person
+scenario: "a single-pod Deployment behind an ALB action pauses at 10% with `until: 10`"
 source: https://github.com/argoproj/argo-rollouts/issues/1294
 with:
   image: ghcr.io/acme/info:2

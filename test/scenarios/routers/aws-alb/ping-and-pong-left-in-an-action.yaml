@@ -1,4 +1,4 @@
-scenario: an action that still has the two Services of ping-pong is released through the one with the weight
+scenario: an ALB action that still has both ping-pong Services is split at the one that has the weight
 source: https://github.com/argoproj/argo-rollouts/issues/2864
 base: [deployment]
 with:

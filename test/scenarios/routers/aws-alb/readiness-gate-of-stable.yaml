@@ -1,4 +1,4 @@
-scenario: pods whose template waits for the target group of the stable Service are refused, because new ones would never be ready
+scenario: a readiness gate on stable's ALB target group is rejected, because canary pods would never become ready
 source: https://github.com/argoproj/argo-rollouts/issues/792
 base: [deployment, service]
 ends: rejected unsafe-strategy

@@ -1,4 +1,4 @@
-scenario: an action of AWS that is named after a root Service, and leads to the stable one
+scenario: a release through an ALB action that is named after a root Service and forwards to the stable one is promoted
 source: https://github.com/argoproj/argo-rollouts/pull/634
 base: [deployment]
 ends: promoted completed

@@ -1,4 +1,4 @@
-scenario: an AWS Ingress without an action, sticky by a cookie of the app, is told both at once
+scenario: an ALB Ingress with no action and with `app_cookie` stickiness is rejected with both errors at once
 source: ABDULRAFEEQ70/School_SaaS, k8s/base
 with:
   image: 123456789012.dkr.ecr.us-east-1.amazonaws.com/school:4f2a9c1

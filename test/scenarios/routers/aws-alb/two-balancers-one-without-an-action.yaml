@@ -1,4 +1,4 @@
-scenario: "of two ALBs for two ports one has no action yet: it is refused with the lines for its port"
+scenario: two ALB Ingresses are rejected when one has no action, and the error shows the action for its port
 source: https://github.com/argoproj/argo-rollouts/issues/4647
 base: [deployment]
 with:

@@ -1,4 +1,4 @@
-scenario: a frontend in a group of AWS Ingresses without an action is given the action to write
+scenario: a frontend in an ALB IngressGroup without an action is rejected, and the error shows the action to add
 source: 31RahulPatel/fintech-app, k8s/base
 with:
   image: ghcr.io/acme/web:2

@@ -1,4 +1,4 @@
-scenario: two containers of one repository, each behind a rule of its own, are judged together
+scenario: a bad version of two containers from one repository, each behind its own HTTPRoute rule, is rolled back
 source: https://github.com/fluxcd/flagger/issues/1734
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,5 +1,4 @@
-scenario: an HTTPRoute of Linkerd in the namespace of its apex, which is granted the Service, is told where a route has to
-  be
+scenario: a Linkerd HTTPRoute in its apex Service's namespace is rejected as not found when `route` omits the namespace
 source: https://github.com/linkerd/linkerd2/issues/12830
 with:
   image: registry.example/app:2

@@ -1,4 +1,4 @@
-scenario: callers use a Service over two versions, whose HTTPRoute leads to a Service for each, and the live one is released
+scenario: the live one of two versions is promoted through an HTTPRoute that splits their shared apex Service
 source: https://github.com/cilium/cilium/issues/34977
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: an HTTPRoute that also leads to the Service of another team, which has granted it
+scenario: a release through an HTTPRoute that also routes to another namespace's Service by a ReferenceGrant is promoted
 source: https://github.com/kubernetes-sigs/gateway-api/issues/695
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web

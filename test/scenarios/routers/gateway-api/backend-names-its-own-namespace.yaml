@@ -1,4 +1,4 @@
-scenario: a backend that names the namespace which its route is in needs no grant
+scenario: a backendRef that names the route's own namespace needs no ReferenceGrant
 source: https://github.com/Kong/kubernetes-ingress-controller/issues/5388
 base: [auto-metrics]
 with:

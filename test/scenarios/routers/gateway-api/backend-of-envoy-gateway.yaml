@@ -1,4 +1,4 @@
-scenario: an HTTPRoute that leads to a Backend, which only has the name of the Service
+scenario: an HTTPRoute to an Envoy Gateway Backend with the Service's name is not used, and the error names the Backend
 source: https://github.com/envoyproxy/gateway/issues/4602
 with:
   image: ghcr.io/acme/web:2

@@ -1,4 +1,4 @@
-scenario: a route whose backend has the name of the Service and the kind HTTPRoute is told so
+scenario: "a backendRef with the Service's name and `kind: HTTPRoute` is rejected, and the error points to `kind`"
 source: https://github.com/istio/istio/issues/39160
 with:
   image: ghcr.io/acme/productpage:2

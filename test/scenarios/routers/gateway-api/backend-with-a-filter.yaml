@@ -1,4 +1,4 @@
-scenario: a backend that is written out in full, with a filter of its own
+scenario: a release through a fully specified backendRef with its own filter is promoted
 source: https://github.com/Kong/kong-operator/issues/3079
 base: [deployment, service, httproute]
 users: httproute/web

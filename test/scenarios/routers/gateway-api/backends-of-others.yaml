@@ -1,4 +1,4 @@
-scenario: an HTTPRoute with backends that another pipeline weights
+scenario: a release through an HTTPRoute with other backends that another pipeline weights is promoted
 source: https://github.com/argoproj-labs/rollouts-plugin-trafficrouter-gatewayapi/issues/203
 base: [deployment, service, auto-metrics]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: green of a route of Kong that gives blue nine tenths is released, and blue keeps its share
+scenario: green is promoted on a Kong HTTPRoute that gives blue 90%, and blue keeps its share
 source: https://github.com/Kong/kubernetes-ingress-controller/issues/7219
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: an HTTPRoute that still has the old version at weight 0
+scenario: a release through an HTTPRoute that still has an old version at weight 0 is promoted
 source: a finished blue-green switch
 base: [deployment, service]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: an HTTPRoute at two listeners of one Gateway
+scenario: a release through an HTTPRoute attached to two listeners of one Gateway is promoted
 source: https://github.com/Kong/kubernetes-ingress-controller/issues/3221
 base: [deployment, service]
 users: httproute/web

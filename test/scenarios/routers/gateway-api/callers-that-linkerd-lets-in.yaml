@@ -1,4 +1,4 @@
-scenario: an app that Linkerd lets only the gateway call is refused with what lets the release go on
+scenario: "a Linkerd Server that selects only stable's pods is rejected, and the error suggests `allow: Server/web`"
 source: https://github.com/linkerd/linkerd2/pull/14780
 base: [deployment, service, httproute]
 users: httproute/web

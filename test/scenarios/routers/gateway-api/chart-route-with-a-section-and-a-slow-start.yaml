@@ -1,4 +1,4 @@
-scenario: a chart whose HTTPRoute names a listener, and whose pod needs two minutes, is released
+scenario: a chart whose HTTPRoute names a listener and whose pod takes two minutes to start is promoted
 source: https://github.com/pmint93/helm-charts/pull/180
 base: [auto-metrics]
 with:

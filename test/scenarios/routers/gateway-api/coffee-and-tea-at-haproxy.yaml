@@ -1,4 +1,4 @@
-scenario: an HTTPRoute of HAProxy Ingress that shares a host between two apps by weights
+scenario: a release through an HAProxy HTTPRoute that splits one host between two apps is promoted
 source: https://github.com/jcmoraisjr/haproxy-ingress/issues/1110
 base: [auto-metrics]
 with:

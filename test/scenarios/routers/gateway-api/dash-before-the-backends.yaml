@@ -1,4 +1,4 @@
-scenario: a route with one dash too many, so that its first rule has no backend, is released by the second
+scenario: a release through an HTTPRoute whose first rule has no backend, because of a stray dash, is promoted
 source: https://github.com/traefik/traefik/pull/10630
 base: [deployment, service, httproute]
 ends: promoted completed

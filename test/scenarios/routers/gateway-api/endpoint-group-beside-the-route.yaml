@@ -1,4 +1,4 @@
-scenario: a Service that a load balancer of Google also reaches by its own endpoint group is warned of
+scenario: a Service that a Google load balancer also reaches through its own NEG gets a warning
 source: https://github.com/GoogleCloudPlatform/gke-autoneg-controller/issues/86
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web

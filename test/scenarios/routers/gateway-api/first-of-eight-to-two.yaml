@@ -1,4 +1,4 @@
-scenario: the first of two backends at 8 to 2, whose name begins that of the second, is judged by its own pods
+scenario: a backend with 80% of a rule is analysed by its own pods, although its name is a prefix of the other backend's
 source: https://github.com/envoyproxy/gateway/issues/2170
 base: [auto-metrics]
 with:

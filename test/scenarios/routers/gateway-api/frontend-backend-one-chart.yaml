@@ -1,4 +1,4 @@
-scenario: two Deployments that differ only in their component, behind one route by path
+scenario: one of two Deployments that differ only in their component label, behind one HTTPRoute, is promoted
 source: charts with app.kubernetes.io/component, such as Argo CD's and Grafana's
 with:
   image: ghcr.io/acme/api:2

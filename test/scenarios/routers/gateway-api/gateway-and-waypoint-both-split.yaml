@@ -1,4 +1,4 @@
-scenario: a gateway that sends through the waypoint, whose route is split too, would split twice, which is said
+scenario: splitting at both the gateway and the waypoint gets a warning when `ingress-use-waypoint` is set
 source: https://github.com/istio/istio/pull/52985
 base: [auto-metrics]
 with:

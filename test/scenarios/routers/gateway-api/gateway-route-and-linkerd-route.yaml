@@ -1,4 +1,4 @@
-scenario: a route of the gateway and one of Linkerd, which nobody has named, are refused with both names
+scenario: a gateway HTTPRoute and a Linkerd HTTPRoute are rejected as ambiguous without `route`, and the error lists both
 source: https://github.com/fluxcd/flagger/issues/1889
 base: [deployment-own-registry, service, httproute, auto-metrics]
 users: httproute/web

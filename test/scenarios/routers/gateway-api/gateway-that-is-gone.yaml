@@ -1,4 +1,4 @@
-scenario: an HTTPRoute that still names a Gateway which was removed
+scenario: an HTTPRoute whose `parentRefs` still lists a deleted Gateway is rejected
 source: https://github.com/envoyproxy/gateway/issues/774
 base: [deployment, service, httproute]
 users: httproute/web

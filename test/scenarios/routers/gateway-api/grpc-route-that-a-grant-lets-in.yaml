@@ -1,4 +1,4 @@
-scenario: a GRPCRoute of another namespace, which a grant lets in, is rejected with the `route` value that names it
+scenario: a GRPCRoute in another namespace with a ReferenceGrant is not discovered, and the error suggests its `route` value
 source: https://github.com/nginx/nginx-gateway-fabric/issues/2333
 with:
   image: ghcr.io/acme/web:2

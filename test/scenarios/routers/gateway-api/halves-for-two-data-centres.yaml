@@ -1,4 +1,4 @@
-scenario: a bad version in one of two sites that share a rule is rolled back
+scenario: a bad version is rolled back when its Service shares an HTTPRoute rule equally with a second site
 source: https://github.com/envoyproxy/gateway/issues/8031
 base: [deployment, service, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a policy of Envoy Gateway that hashes is found when it selects the route by labels
+scenario: an Envoy Gateway ConsistentHash policy that selects the route by labels is rejected
 source: envoyproxy/gateway, test/e2e/testdata/load_balancing_consistent_hash_cookie.yaml with the targeting of backend-traffic-policy-match-expression.yaml
 base: [deployment-own-registry, service-unnamed-port, httproute]
 ends: rejected policy-mismatch

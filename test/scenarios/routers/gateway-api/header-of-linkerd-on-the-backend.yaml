@@ -1,4 +1,4 @@
-scenario: a backend that names its own Service in a header of Linkerd is released
+scenario: a release through a backendRef that sets its own Service in Linkerd's `l5d-dst-canonical` header is promoted
 source: https://github.com/linkerd/linkerd2/issues/14274
 base: [deployment, service-numeric-target, auto-metrics]
 users: httproute/web

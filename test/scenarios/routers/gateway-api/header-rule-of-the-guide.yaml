@@ -1,4 +1,4 @@
-scenario: a route from the guide of the Gateway API, whose header leads to a canary of its own, is refused with a next step
+scenario: an HTTPRoute with a header rule for a hand-made canary is rejected, and the error suggests `canary-deployment`
 source: https://github.com/wso2/apk/issues/775
 with:
   image: ghcr.io/acme/bar:2

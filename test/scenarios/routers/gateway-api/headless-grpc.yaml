@@ -1,4 +1,4 @@
-scenario: a GRPCRoute to a headless Service
+scenario: a release through a GRPCRoute to a headless Service is promoted
 source: https://github.com/fluxcd/flagger/pull/1755
 with:
   image: ghcr.io/acme/users:2

@@ -1,4 +1,4 @@
-scenario: a health check that the gateway of Azure has for the Service holds for the new one too
+scenario: an Azure HealthCheckPolicy for the Service is copied for the canary Service
 source: https://learn.microsoft.com/azure/application-gateway/for-containers/custom-health-probe
 base: [deployment, service, httproute]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: a health check that the gateway of GKE has for the Service alone holds for the new one too
+scenario: a GKE HealthCheckPolicy for the Service is copied for the canary Service
 source: https://github.com/artifact-keeper/artifact-keeper-iac/issues/125
 base: [deployment, service, httproute]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: a second route for the health path, which is not named, is warned of
+scenario: a second HTTPRoute for the health path that is not listed in `route` gets a warning
 source: https://github.com/envoyproxy/gateway/issues/4863
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a backend that rewrites the host is copied for the canary
+scenario: a backendRef's host rewrite is copied for the canary, and a bad version is rolled back
 source: https://github.com/envoyproxy/gateway/issues/9095
 base: [deployment, service-numeric-target, auto-metrics]
 with:

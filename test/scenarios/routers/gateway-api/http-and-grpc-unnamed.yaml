@@ -1,4 +1,4 @@
-scenario: of an HTTPRoute and a GRPCRoute to one Service none is named
+scenario: an HTTPRoute and a GRPCRoute to one Service are rejected as ambiguous without `route`
 source: https://github.com/fluxcd/flagger/issues/1543
 with:
   image: ghcr.io/acme/maps:2

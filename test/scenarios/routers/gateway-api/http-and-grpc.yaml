@@ -1,4 +1,4 @@
-scenario: one Service with a port for HTTP and one for gRPC, each with its route
+scenario: a Service with an HTTP port and a gRPC port is promoted through both of its routes
 source: https://github.com/fluxcd/flagger/issues/1087
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: insiders by a header get the new version first, of a Deployment whose pod template names a namespace
+scenario: a release with `match` on a header is promoted when the pod template has a `namespace` field
 source: https://github.com/fluxcd/flagger/issues/1871
 base: [auto-metrics]
 with:

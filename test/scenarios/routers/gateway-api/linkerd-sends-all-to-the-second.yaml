@@ -1,4 +1,4 @@
-scenario: an HTTPRoute of Linkerd gives all calls of the first version to the second, which is released
+scenario: the second version is promoted when a Linkerd HTTPRoute sends it all of the first version's traffic
 source: https://github.com/linkerd/linkerd2/issues/13238
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: an HTTPRoute with a rule that shares its requests with a static site, and one for the app alone
+scenario: a release through an HTTPRoute with one rule shared with a static site and one for the app alone is promoted
 source: https://github.com/argoproj-labs/rollouts-plugin-trafficrouter-gatewayapi/pull/226
 base: [deployment, service]
 users: httproute/web

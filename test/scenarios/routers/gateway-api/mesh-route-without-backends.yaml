@@ -1,4 +1,4 @@
-scenario: a route in a mesh that leaves out its backends, because its parent is the Service, is told to write them
+scenario: a mesh HTTPRoute with the Service as parent and no `backendRefs` is rejected, and the error asks for them
 source: https://github.com/kubernetes-sigs/gateway-api/pull/1426
 base: [deployment-own-registry, service-numeric-target]
 with:

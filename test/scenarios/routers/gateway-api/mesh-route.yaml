@@ -1,4 +1,4 @@
-scenario: an HTTPRoute whose parent is the Service itself, as Linkerd and Istio split calls inside the mesh
+scenario: a release through a mesh HTTPRoute whose parent is the Service itself is promoted
 source: https://github.com/linkerd/website/pull/1687
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web

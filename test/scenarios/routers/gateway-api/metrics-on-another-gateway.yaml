@@ -1,4 +1,4 @@
-scenario: an HTTPRoute for users, and one of an inner gateway for the port of the metrics
+scenario: a release through the public HTTPRoute is promoted when a second one exposes the metrics port internally
 source: https://github.com/fluxcd/flagger/issues/274
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a load balancer with a fixed address and a name from ExternalDNS, which an HTTPRoute leads to as well
+scenario: a LoadBalancer Service with a fixed IP and an ExternalDNS name gets a warning that it bypasses the HTTPRoute
 source: https://github.com/fluxcd/flagger/issues/201
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web

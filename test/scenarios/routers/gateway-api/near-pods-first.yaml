@@ -1,4 +1,4 @@
-scenario: a Service that prefers the pods of the same zone, behind an HTTPRoute
+scenario: "a Service with `trafficDistribution: PreferClose` behind an HTTPRoute is promoted"
 source: https://github.com/fluxcd/flagger/issues/1833
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: a bad version of the nine tenths of an HTTPRoute, whose tenth is a canary made by hand, is rolled back
+scenario: a bad version is rolled back on an HTTPRoute that already sends 10% to a hand-made canary
 source: https://github.com/envoyproxy/gateway/issues/6742
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a port that Linkerd takes as opaque is not split by an HTTPRoute, which is said before the start
+scenario: a port that Linkerd treats as opaque is rejected in pre-flight, because an HTTPRoute cannot split it
 source: https://github.com/linkerd/linkerd2/issues/10853
 base: [deployment-own-registry, service, httproute]
 ends: rejected policy-mismatch

@@ -1,4 +1,4 @@
-scenario: an HTTPRoute and a GRPCRoute of Cilium for one port are split together
+scenario: a Cilium HTTPRoute and GRPCRoute for one port are split together, and a bad version is rolled back
 source: https://github.com/cilium/cilium/issues/43679
 base: [deployment, service-numeric-target, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a route whose parent is a Service of the group core, as Linkerd writes it, is split
+scenario: "a release through an HTTPRoute whose parent Service has `group: core`, as Linkerd writes it, is promoted"
 source: https://github.com/linkerd/linkerd2/pull/10601
 base: [deployment, service-numeric-target, auto-metrics]
 users: httproute/web

@@ -1,6 +1,6 @@
-scenario: an HTTPRoute with a path that leads out of the cluster by an ExternalName
+scenario: a release through an HTTPRoute with another path to an ExternalName Service is promoted
 source: https://github.com/fluxcd/flagger/pull/372
-# Without users: those of the sandbox call every rule, and it plays only Services with pods.
+# `users` is unset, because sandbox traffic calls every rule, and the sandbox only simulates Services that have pods.
 base: [deployment, service]
 ends: promoted completed
 ---

@@ -1,4 +1,4 @@
-scenario: an HTTPRoute of Kong, with plugins for the route and the Service
+scenario: a release through a Kong HTTPRoute with plugins on the route and the Service is promoted
 source: https://github.com/Kong/kubernetes-ingress-controller/pull/2402
 base: [deployment]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: an HTTPRoute with retries, a rate limit and a login by policies of Envoy Gateway
+scenario: a release through an HTTPRoute with Envoy Gateway policies for retries, rate limits and CORS is promoted
 source: https://github.com/dsx-ai-factory/nv-config-manager/pull/250
 base: [deployment, service, httproute]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: a rate limit of Envoy Gateway for a route with timeouts is no obstacle
+scenario: an Envoy Gateway rate limit policy on a route with timeouts is not reported, and the release is promoted
 source: https://github.com/envoyproxy/gateway/issues/4478
 base: [deployment, service-numeric-target, auto-metrics]
 users: httproute/web

@@ -1,6 +1,6 @@
-scenario: an HTTPRoute whose other rule leads to an InferencePool, which has no port
+scenario: a release through an HTTPRoute whose other rule routes to an InferencePool without a port is promoted
 source: https://github.com/volcano-sh/kthena/issues/1473
-# Without users: those of the sandbox call every rule, and it plays only Services with pods.
+# `users` is unset, because sandbox traffic calls every rule, and the sandbox only simulates Services that have pods.
 base: [deployment, service, httproute]
 ends: promoted completed
 ---

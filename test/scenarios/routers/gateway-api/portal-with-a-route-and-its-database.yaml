@@ -1,4 +1,4 @@
-scenario: a portal of one pod, with a route of its chart and a database of the same release, is rolled back
+scenario: a bad version of a single-pod portal, whose chart also has an HTTPRoute and a database, is rolled back
 source: https://github.com/backstage/charts/pull/308
 base: [auto-metrics]
 with:

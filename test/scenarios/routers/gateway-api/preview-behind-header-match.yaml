@@ -1,4 +1,4 @@
-scenario: testers get a preview on a rule that already asks for a header and rewrites the path
+scenario: "`preview` works on an HTTPRoute rule that already matches a header and rewrites the path"
 source: https://github.com/argoproj-labs/rollouts-plugin-trafficrouter-gatewayapi/issues/151
 base: [deployment-own-registry, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: testers get a preview on a rule that has three matches, by a query parameter, a method and a path
+scenario: "`preview` works on an HTTPRoute rule with three matches, by query parameter, method and path"
 source: https://github.com/argoproj-labs/rollouts-plugin-trafficrouter-gatewayapi/issues/143
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: the new version is open to testers by a header from the start
+scenario: "`preview` routes testers to the canary by a header from the start of the rollout"
 source: https://github.com/fluxcd/flagger/issues/1777
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: testers get a preview on an HTTPRoute with a rule for each of three paths
+scenario: "`preview` works on an HTTPRoute with a separate rule for each of three paths"
 source: https://github.com/argoproj-labs/rollouts-plugin-trafficrouter-gatewayapi/issues/207
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: the HTTPRoute that only redirects is named, and is refused with the one that serves
+scenario: a redirect-only HTTPRoute in `route` is rejected, and the error suggests the route that serves the app
 source: https://github.com/cilium/cilium/issues/34111
 base: [deployment-own-registry, service-numeric-target]
 with:

@@ -1,4 +1,4 @@
-scenario: an HTTPRoute that redirects to HTTPS beside the one that serves
+scenario: route discovery ignores an HTTPRoute that only redirects to HTTPS, and the release is promoted
 source: gateway-api.sigs.k8s.io, "HTTP redirects"
 base: [deployment, service-unnamed-port]
 users: httproute/web

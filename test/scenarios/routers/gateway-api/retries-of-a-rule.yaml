@@ -1,4 +1,4 @@
-scenario: a bad version is found on an HTTPRoute that tries failed requests again
+scenario: a bad version is rolled back on an HTTPRoute that retries failed requests
 source: https://github.com/fluxcd/flagger/pull/1920
 base: [deployment, service, httproute, auto-metrics]
 with:

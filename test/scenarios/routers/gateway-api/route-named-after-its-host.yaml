@@ -1,4 +1,4 @@
-scenario: an HTTPRoute with the dots of its host in its name is split, and open to testers
+scenario: an HTTPRoute with dots in its name is split and supports `preview`
 source: https://github.com/cilium/cilium/issues/29080
 base: [deployment-own-registry, service-numeric-target, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a route that only says who may call a Server of Linkerd is refused with a way to split
+scenario: an HTTPRoute that only authorises calls to a Linkerd Server is rejected, because it cannot split traffic
 source: https://github.com/linkerd/linkerd2/issues/13166
 base: [deployment, service]
 with:

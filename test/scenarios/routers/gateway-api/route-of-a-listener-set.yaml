@@ -1,4 +1,4 @@
-scenario: an HTTPRoute of Cilium whose parent is a ListenerSet, and which rewrites the host
+scenario: a release through a Cilium HTTPRoute with a ListenerSet parent and a host rewrite is promoted
 source: https://github.com/cilium/cilium/issues/47633
 base: [deployment-own-registry, service-numeric-target, auto-metrics]
 users: httproute/web

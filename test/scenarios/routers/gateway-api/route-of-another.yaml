@@ -1,4 +1,4 @@
-scenario: a route that leads to another Service
+scenario: an HTTPRoute in `route` that points to another Service is rejected
 source: docs/routers/gateway-api.md
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

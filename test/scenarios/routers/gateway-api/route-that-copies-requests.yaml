@@ -1,4 +1,4 @@
-scenario: an HTTPRoute that copies its requests to a recorder
+scenario: a release through an HTTPRoute that mirrors requests to a recorder is promoted
 source: https://github.com/fluxcd/flagger/pull/1512
 base: [deployment, service, auto-metrics]
 users: httproute/web

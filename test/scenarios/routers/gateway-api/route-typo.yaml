@@ -1,4 +1,4 @@
-scenario: a typo in the name of the route
+scenario: a typo in the route's name is rejected, and the error suggests the existing route
 source: docs/routers/gateway-api.md
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a route is named by its kind as the manifest writes it
+scenario: "`route: HTTPRoute/web`, with the kind capitalised as in a manifest, is accepted"
 source: kubectl get HTTPRoute/web
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a route with a rule for a Service that is gone is refused with its name
+scenario: an HTTPRoute with a rule for a deleted Service is rejected, and the error names that Service
 source: https://github.com/envoyproxy/gateway/issues/7483
 base: [deployment, service-numeric-target]
 ends: rejected route-not-accepted

@@ -1,4 +1,4 @@
-scenario: an HTTPRoute with rules for paths, headers, a rewrite and its own time limits keeps them all
+scenario: an HTTPRoute keeps its path and header matches, rewrite and timeouts during a release
 source: https://github.com/fluxcd/flagger/issues/1857
 with:
   image: docker.io/mccutchen/go-httpbin:v2.16.0

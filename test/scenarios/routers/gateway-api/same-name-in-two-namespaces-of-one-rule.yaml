@@ -1,4 +1,4 @@
-scenario: a rule of Kong that halves between Services of one name in two namespaces keeps the other half
+scenario: a Kong rule split evenly between same-named Services in two namespaces keeps the other Service's half
 source: https://github.com/Kong/kubernetes-ingress-controller/issues/3860
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: the Service that has a fifth of a route is released within its fifth
+scenario: a Service with 20% of an HTTPRoute rule is promoted within that share
 source: https://github.com/envoyproxy/gateway/pull/586
 base: [auto-metrics]
 with:

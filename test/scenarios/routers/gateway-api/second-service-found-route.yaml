@@ -1,4 +1,4 @@
-scenario: a second Service for metrics, and a route that has to be found
+scenario: route discovery works with a second Service for metrics, which gets a warning that it bypasses the route
 source: helm create, with a Service for a ServiceMonitor beside it
 with:
   image: registry.example/api:2

@@ -1,4 +1,4 @@
-scenario: of two Services on the same pods the one that the route leads to is meant
+scenario: when two Services select the same pods, the one that the route points to is used
 source: a headless Service for peers or metrics, as many Helm charts have
 with:
   image: registry.example/greeter:2

@@ -1,4 +1,4 @@
-scenario: a Service that only a SecurityPolicy calls is refused with the split by pods
+scenario: "a Service that only a SecurityPolicy calls has no route and is rejected, and the error suggests `route: replicas`"
 source: https://github.com/envoyproxy/gateway/issues/7449
 base: [deployment, service]
 ends: rejected route-not-found

@@ -1,4 +1,4 @@
-scenario: an HTTPRoute that keeps sessions by a cookie, whose owner is told what that does to the weights
+scenario: an HTTPRoute with cookie session persistence gets a warning about its effect on the weights
 source: https://github.com/envoyproxy/gateway/issues/3315
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: an HTTPRoute at the Gateway of a platform, whose port 80 only takes a redirect of that namespace
+scenario: a release through an HTTPRoute on a shared Gateway, whose port 80 only redirects, is promoted
 source: https://github.com/cilium/cilium/issues/46359
 base: [deployment-own-registry, service-numeric-target, auto-metrics]
 with:

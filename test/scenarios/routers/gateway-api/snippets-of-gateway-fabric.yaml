@@ -1,4 +1,4 @@
-scenario: a bad version goes back on an HTTPRoute whose login is a filter of NGINX Gateway Fabric
+scenario: a bad version is rolled back on an HTTPRoute with an NGINX Gateway Fabric SnippetsFilter
 source: https://github.com/fluxcd/flagger/issues/1888
 base: [deployment, service, httproute, auto-metrics]
 with:

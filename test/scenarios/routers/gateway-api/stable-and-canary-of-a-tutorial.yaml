@@ -1,4 +1,4 @@
-scenario: an HTTPRoute that already splits between two Deployments, of which the stable one is released
+scenario: the stable Deployment is promoted on an HTTPRoute that already splits between it and a hand-made canary
 source: https://kubernetes.recipes/recipes/deployments/canary-deployment-gateway-api-traffic-splitting/
 with:
   image: ghcr.io/acme/web:2

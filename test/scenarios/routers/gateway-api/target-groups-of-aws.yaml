@@ -1,4 +1,4 @@
-scenario: an HTTPRoute behind a load balancer of AWS, whose target group has settings for the Service
+scenario: a release through an HTTPRoute is promoted when the Service has an AWS TargetGroupConfiguration
 source: https://github.com/kubernetes-sigs/aws-load-balancer-controller/issues/4249
 base: [deployment, service, httproute]
 users: httproute/web

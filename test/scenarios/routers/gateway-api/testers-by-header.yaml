@@ -1,4 +1,4 @@
-scenario: a rule that sends testers by a header to a Deployment of their own
+scenario: a release through an HTTPRoute whose header rule sends testers to another Deployment is promoted
 source: https://github.com/argoproj-labs/rollouts-plugin-trafficrouter-gatewayapi/issues/158
 base: [deployment, service, auto-metrics]
 users: httproute/web

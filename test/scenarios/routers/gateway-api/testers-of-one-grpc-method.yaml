@@ -1,4 +1,4 @@
-scenario: a GRPCRoute that matches a method and a service gives testers the new version first
+scenario: "`preview` works on a GRPCRoute that matches by method and by service"
 source: https://github.com/fluxcd/flagger/issues/1935
 base: [deployment, service]
 with:

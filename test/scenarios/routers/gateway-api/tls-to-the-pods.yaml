@@ -1,4 +1,4 @@
-scenario: a gateway that speaks TLS with the pods, by a policy for their Service
+scenario: a release through an HTTPRoute is promoted when the Service has a BackendTLSPolicy
 source: gateway-api.sigs.k8s.io, BackendTLSPolicy
 base: [deployment]
 users: httproute/web

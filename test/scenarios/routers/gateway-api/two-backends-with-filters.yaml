@@ -1,4 +1,4 @@
-scenario: two weighted backends that each set a header of their own, of which the second is released
+scenario: the second of two weighted backends, each with its own header filter, is promoted
 source: https://github.com/envoyproxy/gateway/issues/5230
 with:
   image: ghcr.io/acme/web:2

@@ -1,4 +1,4 @@
-scenario: two HTTPRoutes of one Service, named in one line
+scenario: two HTTPRoutes for one Service, listed on one line in `route`, are split together
 source: https://github.com/argoproj-labs/rollouts-plugin-trafficrouter-gatewayapi/issues/33
 base: [deployment, service]
 with:

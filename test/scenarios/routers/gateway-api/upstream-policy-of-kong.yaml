@@ -1,4 +1,4 @@
-scenario: a Service with an upstream policy of Kong is released by its HTTPRoute
+scenario: a Service with a Kong upstream policy is promoted through its HTTPRoute
 source: https://github.com/Kong/kong-operator/issues/2495
 base: [deployment, service, auto-metrics]
 users: httproute/web

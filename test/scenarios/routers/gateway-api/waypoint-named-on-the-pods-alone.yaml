@@ -1,4 +1,4 @@
-scenario: a route of an ambient mesh whose pods name a waypoint is released, with whom it splits
+scenario: an ambient mesh route with a waypoint label only on the pods gets a warning that only some callers are split
 source: https://github.com/istio/istio/issues/57764
 with:
   image: registry.example/web:2

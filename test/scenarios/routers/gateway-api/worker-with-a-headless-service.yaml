@@ -1,4 +1,4 @@
-scenario: an app behind a route and a redirect is released, and its worker with a headless Service is named
+scenario: an app behind an HTTPRoute and a redirect is promoted, and the report names its worker with a headless Service
 source: 997899594/Juanie, k8s/base
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version goes back behind one Ingress whose two paths lead to two ports of the Service
+scenario: a bad version is rolled back behind an Ingress whose two paths use two ports of the Service
 source: https://github.com/rancher/rancher/issues/25903
 base: [deployment, service, ingress, auto-metrics]
 with:

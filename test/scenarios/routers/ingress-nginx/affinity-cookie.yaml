@@ -1,4 +1,4 @@
-scenario: an Ingress with a cookie for each session, whose owner is told who stays on stable
+scenario: an Ingress with cookie affinity gets a warning that existing sessions stay on stable
 source: https://github.com/kubernetes/ingress-nginx/issues/3717
 base: [deployment, service, auto-metrics]
 users: ingress/web

@@ -1,4 +1,4 @@
-scenario: a bad version goes back behind an Ingress with aliases of its host and a redirect from www
+scenario: a bad version is rolled back behind an Ingress with host aliases and a www redirect
 source: https://github.com/kubernetes/ingress-nginx/pull/1185
 base: [deployment, service, ingress, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: two Ingresses that lead to two ports of one Service
+scenario: a release through two Ingresses that use two ports of one Service is promoted
 source: https://github.com/argoproj/argo-rollouts/issues/1708
 base: [deployment]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version of an analytics app, whose Ingress has a path to its socket server, is found
+scenario: a bad version of an analytics app is rolled back when its Ingress also has a path for a WebSocket server
 source: https://github.com/apache/superset/issues/28445
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: an Ingress with the annotations of F5 and no class, not named, is told what splits there
+scenario: a classless Ingress with F5 annotations is skipped by route discovery, and the error suggests a VirtualServer
 source: https://github.com/nginx/kubernetes-ingress/issues/533
 with:
   image: ghcr.io/acme/my-app:2

@@ -1,4 +1,4 @@
-scenario: a Deployment of the chart for GitLab's Auto DevOps, with the class of its Ingress in an annotation
+scenario: a GitLab Auto DevOps Deployment whose Ingress class is an annotation is promoted
 source: https://gitlab.com/gitlab-org/charts/auto-deploy-app/-/merge_requests/45
 with:
   image: ghcr.io/acme/web:2

@@ -1,4 +1,4 @@
-scenario: a back end on two paths beside the front end, with a certificate by cert-manager, is released
+scenario: a backend on paths of two Ingresses that share the frontend's host is promoted
 source: https://github.com/suitenumerique/meet/pull/554
 with:
   image: ghcr.io/acme/backend:2

@@ -1,4 +1,4 @@
-scenario: a service that only others in the cluster call is refused with the way that is left
+scenario: "a Service with only in-cluster callers has no route and is rejected, and the error suggests `route: replicas`"
 source: https://github.com/argoproj/argo-rollouts/issues/617
 with:
   image: ghcr.io/acme/api:2

@@ -1,4 +1,4 @@
-scenario: a Service that is a sticky LoadBalancer and has an Ingress too is released, and its own callers are named
+scenario: a sticky LoadBalancer Service that also has an Ingress is promoted, with a warning about its direct callers
 source: 2024tm93553/aceest-fitness-app-devops-assignment-1, k8s/base
 base: [auto-metrics]
 with:

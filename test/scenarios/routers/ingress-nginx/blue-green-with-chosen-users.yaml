@@ -1,4 +1,4 @@
-scenario: blue-green behind an Ingress of Rancher begins with the users of a header
+scenario: a blue-green release behind a Rancher Ingress starts with the users that `match` selects by header
 source: https://github.com/fluxcd/flagger/issues/583
 base: [auto-metrics]
 with:

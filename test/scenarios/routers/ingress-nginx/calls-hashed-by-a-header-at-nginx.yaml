@@ -1,4 +1,4 @@
-scenario: gRPC calls that nginx hashes by a header are released with a warning
+scenario: a gRPC Ingress with `upstream-hash-by` on a header is promoted with a warning
 source: https://github.com/kubernetes/ingress-nginx/issues/4986
 base: [deployment, service, ingress]
 users: ingress/web

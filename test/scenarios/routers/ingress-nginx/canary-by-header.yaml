@@ -1,4 +1,4 @@
-scenario: an Ingress of the user that sends testers to another version by a header
+scenario: an existing canary Ingress that routes testers by header is rejected, and the error names it
 source: https://github.com/fluxcd/flagger/issues/1838
 base: [deployment, service]
 users: ingress/web

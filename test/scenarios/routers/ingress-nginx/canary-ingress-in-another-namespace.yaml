@@ -1,4 +1,4 @@
-scenario: a path that has a canary Ingress in another namespace is refused with that one, because there can be no second
+scenario: a canary Ingress for the same path in another namespace is rejected, because ingress-nginx allows only one
 source: https://github.com/kubernetes/ingress-nginx/issues/9944
 base: [deployment, service, ingress]
 ends: rejected route-unsupported

@@ -1,4 +1,4 @@
-scenario: a canary Ingress left on the same Service as the main one is refused by its name
+scenario: a leftover canary Ingress that points to the stable Service is rejected, and the error names it
 source: https://github.com/kubernetes/ingress-nginx/issues/3952
 base: [deployment, service-numeric-target, ingress]
 ends: rejected route-unsupported

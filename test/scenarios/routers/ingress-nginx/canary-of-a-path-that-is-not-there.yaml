@@ -1,4 +1,4 @@
-scenario: a canary Ingress for a path that no other has does not stand in the way
+scenario: a canary Ingress for an unrelated path does not block the release
 source: https://github.com/kubernetes/ingress-nginx/issues/9830
 base: [deployment, service, auto-metrics]
 users: ingress/web

@@ -1,4 +1,4 @@
-scenario: an Ingress whose chart writes the annotations of a canary that is switched off
+scenario: 'a release through an Ingress with the annotation `canary: "false"` is promoted'
 source: https://github.com/Dynatrace/ace-box/pull/750
 base: [deployment, service]
 users: ingress/web

@@ -1,4 +1,4 @@
-scenario: an Ingress that wants a certificate of each client and checks its name in a snippet
+scenario: a release through an Ingress that verifies client certificates in a server snippet is promoted
 source: https://github.com/kubernetes/ingress-nginx/issues/8330
 base: [deployment, service, ingress, auto-metrics]
 users: ingress/web

@@ -1,4 +1,4 @@
-scenario: an Ingress whose class stands only in its field, and is not plain nginx, has a bad version rolled back
+scenario: "a bad version is rolled back behind an Ingress with `ingressClassName: nginx-external`"
 source: https://github.com/argoproj/argo-rollouts/issues/1425
 base: [deployment-own-registry, service, auto-metrics]
 with:

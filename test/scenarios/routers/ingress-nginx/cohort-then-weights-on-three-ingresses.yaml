@@ -1,4 +1,4 @@
-scenario: chosen users first and weights afterwards, on three Ingresses of nginx
+scenario: a release with `match` and then weights on three ingress-nginx Ingresses is promoted
 source: https://github.com/argoproj/argo-rollouts/issues/2830
 base: [deployment-own-registry, service, ingress, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a service of a Helm release with a long name for its Ingress and no metrics loses no request while the canary starts
+scenario: a Helm release with a long Ingress name and no metrics loses no requests while the canary starts
 source: https://github.com/fluxcd/flagger/issues/1026
 with:
   image: acme.azurecr.io/connector:2

@@ -1,4 +1,4 @@
-scenario: a bad version of a login server goes back, whose console has an Ingress for the office and whose pods form a cluster
+scenario: a bad version of a clustered login server is rolled back, and the report names its office-only console Ingress
 source: https://github.com/codecentric/helm-charts/pull/406
 base: [deployment, service, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a cohort by a cookie value that nginx cannot compare is refused with the one that it can
+scenario: "`match` on a cookie value that ingress-nginx cannot compare is rejected, and the error suggests `always`"
 source: https://github.com/fluxcd/flagger/issues/545
 base: [deployment, service-numeric-target, ingress]
 with:

@@ -1,4 +1,4 @@
-scenario: users whom the app gives a cookie have the new version at nginx, then the weights follow
+scenario: a release through ingress-nginx with `preview` on a cookie is promoted
 source: https://github.com/fluxcd/flagger/issues/1834
 base: [deployment, service-numeric-target, ingress]
 with:

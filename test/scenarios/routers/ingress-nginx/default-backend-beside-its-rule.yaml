@@ -1,4 +1,4 @@
-scenario: an Ingress that has the Service as its default backend and in a rule is told what to do with the default backend
+scenario: an Ingress with the Service as both `defaultBackend` and a rule's backend is rejected
 source: https://github.com/jfrog/charts/issues/643
 base: [deployment, service, ingress]
 with:

@@ -1,4 +1,4 @@
-scenario: an Ingress that only has a default backend is refused with the path to write
+scenario: an Ingress with only a default backend is rejected, and the error suggests a path rule
 source: kubectl create ingress web --class=nginx --default-backend=web:80
 base: [deployment, service]
 with:

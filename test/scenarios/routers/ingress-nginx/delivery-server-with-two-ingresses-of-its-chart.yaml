@@ -1,4 +1,4 @@
-scenario: the server of a chart with one Ingress for pages and one for gRPC, on two ports, is refused with both
+scenario: separate Ingresses for HTTP and gRPC on two ports are rejected as ambiguous without `route`
 source: https://github.com/argoproj/argo-helm/pull/2407
 with:
   image: ghcr.io/acme/web:2

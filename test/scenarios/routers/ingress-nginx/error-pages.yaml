@@ -1,4 +1,4 @@
-scenario: an Ingress with error pages of its own, whose owner is told that the canary gets a part of them
+scenario: an Ingress with custom error pages gets a warning that the canary receives some of those requests
 source: https://kubernetes.github.io/ingress-nginx/user-guide/nginx-configuration/annotations/#custom-http-errors
 base: [deployment, service-unnamed-port]
 users: ingress/web

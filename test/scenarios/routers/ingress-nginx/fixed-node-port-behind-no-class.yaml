@@ -1,4 +1,4 @@
-scenario: a backend on a fixed node port, behind an Ingress with no class and the annotations of nginx, is released
+scenario: a backend on a fixed node port, behind a classless Ingress with ingress-nginx annotations, is promoted
 source: 1Albert3/N_tiers, k8s/base
 with:
   image: todo-backend:4f2a9c1

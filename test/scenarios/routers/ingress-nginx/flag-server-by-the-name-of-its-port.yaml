@@ -1,4 +1,4 @@
-scenario: a chart whose Ingress names the port, with a budget in percent, is released
+scenario: a chart with a named port in its Ingress and a PodDisruptionBudget in percent is promoted
 source: flipt-io/helm-charts, charts/flipt
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: the HTTPRoute is split during a move to the Gateway API, and the users of the Ingress are told of
+scenario: during a move to the Gateway API, the HTTPRoute in `route` is split and the remaining Ingress gets a warning
 source: https://github.com/kubernetes-sigs/ingress2gateway/issues/267
 base: [deployment, service, ingress, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: an Ingress and an HTTPRoute during a move to the Gateway API are refused with the line for each
+scenario: an Ingress and an HTTPRoute for one Service are rejected as ambiguous, and the error shows a `route` value for each
 source: https://github.com/kubernetes-sigs/ingress2gateway/issues/267
 base: [deployment, service, ingress, httproute]
 users: httproute/web

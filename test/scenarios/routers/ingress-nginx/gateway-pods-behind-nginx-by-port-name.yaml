@@ -1,4 +1,4 @@
-scenario: a proxy behind nginx, by the name of one of its ports and with long timeouts, is rolled back
+scenario: a bad version of a proxy is rolled back behind an Ingress with a named port and long timeouts
 source: https://github.com/fluxcd/flagger/issues/706
 base: [deployment, service, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: an Ingress of nginx for an app that speaks gRPC
+scenario: a release through an ingress-nginx Ingress with a gRPC backend is promoted
 source: https://github.com/kubernetes-sigs/ingress2gateway/pull/286
 base: [deployment]
 users: ingress/web

@@ -1,4 +1,4 @@
-scenario: a canary Ingress that repeats the root path to move another one is refused by its name
+scenario: an existing canary Ingress that repeats the root path to reroute another path is rejected, and the error names it
 source: https://github.com/kubernetes/ingress-nginx/issues/5327
 base: [deployment, service]
 ends: rejected route-unsupported

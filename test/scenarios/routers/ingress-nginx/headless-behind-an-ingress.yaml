@@ -1,4 +1,4 @@
-scenario: an Ingress that leads to a headless Service
+scenario: a release through an Ingress to a headless Service is promoted
 source: https://github.com/traefik/traefik/issues/6807
 base: [deployment, service, ingress, auto-metrics]
 users: ingress/web

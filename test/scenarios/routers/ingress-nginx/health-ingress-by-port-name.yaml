@@ -1,4 +1,4 @@
-scenario: a chart with an Ingress for health checks that names the port, beside an Ingress of the user that has its number
+scenario: a release is promoted when one Ingress refers to the Service port by number and a health check Ingress by name
 source: bitnami/charts, bitnami/aspnet-core/templates/health-ingress.yaml
 base: [auto-metrics]
 with:

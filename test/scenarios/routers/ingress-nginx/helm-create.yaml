@@ -1,4 +1,4 @@
-scenario: what `helm create` makes, with its Ingress of class nginx and a database of the same chart beside it
+scenario: the `helm create` chart, with an nginx Ingress and a database in the same release, is promoted
 source: helm create web; helm install shop ./web --set ingress.enabled=true
 with:
   image: ghcr.io/acme/web:1.17.0

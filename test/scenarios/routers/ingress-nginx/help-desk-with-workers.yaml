@@ -1,4 +1,4 @@
-scenario: the web part of a help desk is released behind a LoadBalancer and an Ingress, and who bypasses the route is named
+scenario: a help desk behind a LoadBalancer and an Ingress is promoted, with a warning that the LoadBalancer bypasses the route
 source: chatwoot/charts, charts/chatwoot/templates/web-deployment.yaml
 base: [auto-metrics]
 with:

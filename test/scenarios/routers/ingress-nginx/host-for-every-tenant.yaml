@@ -1,4 +1,4 @@
-scenario: an Ingress with a host for all tenants
+scenario: a release through an Ingress with a wildcard host is promoted
 source: https://github.com/kubernetes/ingress-nginx/issues/4667
 base: [deployment, service]
 users: ingress/web

@@ -1,4 +1,4 @@
-scenario: an Ingress for testers that leads to the name of the canary Service is warned of
+scenario: a testers' Ingress that points to the canary Service's name gets a warning
 source: https://github.com/kubernetes/ingress-nginx/issues/8004
 base: [deployment-own-registry, service, ingress, auto-metrics]
 users: ingress/web

@@ -1,4 +1,4 @@
-scenario: one Ingress with a host for the app and one for its rewrite, which is another Deployment
+scenario: a release through an Ingress with a second host for another Deployment is promoted
 source: https://github.com/kubernetes/ingress-nginx/issues/9458
 base: [deployment, service, auto-metrics]
 users: ingress/web

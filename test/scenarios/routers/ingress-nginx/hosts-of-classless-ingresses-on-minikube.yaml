@@ -1,4 +1,4 @@
-scenario: two Ingresses without a class, of nginx by their annotations, lead to a NodePort Service
+scenario: a bad version is rolled back behind two classless Ingresses with ingress-nginx annotations and a NodePort Service
 source: https://github.com/kubernetes/ingress-nginx/issues/7896
 base: [deployment, service, auto-metrics]
 with:

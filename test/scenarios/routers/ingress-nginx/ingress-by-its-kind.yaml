@@ -1,4 +1,4 @@
-scenario: an Ingress named as kubectl names it is split by the controller of its class
+scenario: "`route: ingress/web` picks the router from the Ingress class"
 source: https://github.com/argoproj/argo-rollouts/issues/401
 base: [deployment, service]
 with:

@@ -1,4 +1,4 @@
-scenario: an nginx Ingress with TLS, cert-manager and a rewrite, its class in the annotation
+scenario: a release through an Ingress with TLS, cert-manager, a rewrite and its class in an annotation is promoted
 source: cert-manager.io, Securing NGINX-ingress
 base: [deployment, service]
 users: ingress/web

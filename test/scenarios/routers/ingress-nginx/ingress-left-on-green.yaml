@@ -1,4 +1,4 @@
-scenario: an Ingress that k8s-deploy still leads to the green Service is refused with that Service
+scenario: an Ingress that k8s-deploy left pointing to the green Service is rejected, and the error names that Service
 source: Azure/k8s-deploy, README.md
 base: [deployment-own-registry, auto-metrics]
 with:

@@ -1,5 +1,4 @@
-scenario: an Ingress that names the port of the pods, where the Service has another, is released as ingress-nginx serves
-  it
+scenario: an Ingress that uses the container port instead of the Service port, which ingress-nginx accepts, is promoted
 source: https://github.com/fluxcd/flagger/issues/355
 with:
   image: registry.example/podinfo:3.1.1

@@ -1,4 +1,4 @@
-scenario: an app that an Ingress elsewhere reaches by an ExternalName is refused with the way that is left
+scenario: "an app reached from another namespace's Ingress by an ExternalName is rejected, with a hint to use `route: replicas`"
 source: https://github.com/kubernetes/kubernetes/issues/17088
 base: [deployment, service]
 users: service/web

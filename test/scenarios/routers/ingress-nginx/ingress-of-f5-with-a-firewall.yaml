@@ -1,4 +1,4 @@
-scenario: an Ingress with the annotations of F5's firewall alone is not taken for one of ingress-nginx
+scenario: an Ingress with only F5 App Protect annotations is not mistaken for an ingress-nginx Ingress
 source: nginx/kubernetes-ingress, examples/ingress-resources/app-protect-waf/cafe-ingress.yaml
 base: [deployment-own-registry, service-unnamed-port, ingress]
 ends: rejected route-not-found

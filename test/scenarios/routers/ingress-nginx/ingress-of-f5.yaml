@@ -1,4 +1,4 @@
-scenario: an Ingress with the annotations of F5 is refused with the VirtualServer that splits there
+scenario: an Ingress with F5 annotations in `route` is rejected, and the error suggests a VirtualServer
 source: https://github.com/nginx/kubernetes-ingress/issues/10641
 base: [deployment, service, ingress]
 with:

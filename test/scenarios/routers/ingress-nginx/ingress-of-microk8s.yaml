@@ -1,4 +1,4 @@
-scenario: an Ingress of the class that MicroK8s gives its nginx is found
+scenario: route discovery finds an Ingress with MicroK8s's nginx class `public`
 source: microk8s enable ingress
 base: [deployment, service]
 users: ingress/web

@@ -1,4 +1,4 @@
-scenario: an Ingress of a fork of nginx that has a total of weights of its own is named and split
+scenario: a Tengine Ingress with its own `canary-weight-total` is split when `route` names it
 source: https://github.com/alibaba/tengine-ingress/issues/111
 base: [deployment, service, ingress]
 with:

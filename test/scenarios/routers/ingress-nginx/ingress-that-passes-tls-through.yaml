@@ -1,4 +1,4 @@
-scenario: an Ingress that passes TLS through to the pods is refused with what can split there
+scenario: "an Ingress with TLS passthrough is rejected, and the error suggests `route: replicas`"
 source: https://github.com/kubernetes/ingress-nginx/issues/7370
 base: [deployment, service]
 ends: rejected route-unsupported

@@ -1,4 +1,4 @@
-scenario: an Ingress that leads to the Service by an ExternalName beside it is refused with that alias
+scenario: an Ingress that reaches the Service through an ExternalName alias is rejected, and the error names the alias
 source: https://github.com/kubernetes/kubernetes/issues/40870
 base: [deployment, service]
 ends: rejected route-not-found

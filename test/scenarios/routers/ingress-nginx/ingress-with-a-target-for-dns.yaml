@@ -1,4 +1,4 @@
-scenario: an Ingress that gives ExternalDNS a fixed address is released without a word about DNS
+scenario: an Ingress with an ExternalDNS target annotation is promoted without a warning about DNS
 source: https://github.com/argoproj/argo-rollouts/issues/3574
 base: [deployment-own-registry, service, ingress, auto-metrics]
 users: ingress/web

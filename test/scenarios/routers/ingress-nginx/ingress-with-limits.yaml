@@ -1,4 +1,4 @@
-scenario: an Ingress with the sizes, times and headers that a site collects over the years
+scenario: a release through an Ingress with many size, timeout and header annotations is promoted
 source: https://github.com/deckhouse/deckhouse/issues/1772
 base: [deployment, service, auto-metrics]
 users: ingress/web

@@ -1,4 +1,4 @@
-scenario: an Ingress for every host
+scenario: a release through an Ingress without a host is promoted
 source: https://github.com/kubernetes/ingress-nginx/issues/5847
 base: [deployment, service, auto-metrics]
 users: ingress/web

@@ -1,4 +1,4 @@
-scenario: one Ingress for HTTP and one for gRPC, named as kubectl lists them, move together
+scenario: an HTTP Ingress and a gRPC Ingress, listed as `ingress/NAME`, are split together
 source: https://github.com/fluxcd/flagger/issues/888
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: an app of the internal one of two controllers of nginx, whose class stands in the annotation, is found
+scenario: route discovery finds an Ingress with the class annotation `nginx-internal`
 source: https://github.com/kubernetes/ingress-nginx/issues/4723
 base: [deployment-own-registry, service-numeric-target, auto-metrics]
 users: ingress/web

@@ -1,4 +1,4 @@
-scenario: an Ingress that asks an oauth2-proxy for each request, whose own path is another Ingress
+scenario: a release through an Ingress that authenticates with oauth2-proxy, which has its own Ingress, is promoted
 source: https://github.com/kubernetes-retired/contrib/issues/1492
 base: [deployment, service, ingress, auto-metrics]
 users: ingress/web

@@ -1,4 +1,4 @@
-scenario: a server that speaks h2c is released beside its login pages, which have a path of its host
+scenario: an h2c server is promoted when its login pages are a separate Deployment on the same host
 source: zitadel/zitadel-charts, charts/zitadel/templates/deployment_zitadel.yaml
 base: [auto-metrics]
 with:

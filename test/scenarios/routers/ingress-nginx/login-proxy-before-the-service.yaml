@@ -1,4 +1,4 @@
-scenario: an app that only an oauth2-proxy of its own Deployment calls is refused with the way that is left
+scenario: "an app reached only through a separate oauth2-proxy is rejected, and the error suggests `route: replicas`"
 source: https://github.com/oauth2-proxy/oauth2-proxy/issues/1202
 base: [deployment, service]
 users: service/web

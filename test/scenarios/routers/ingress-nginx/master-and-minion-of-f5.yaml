@@ -1,4 +1,4 @@
-scenario: mergeable Ingresses of F5, whose class is nginx, are told the kind that splits there
+scenario: F5 mergeable Ingresses with the class `nginx` are rejected, and the error suggests a VirtualServer
 source: https://github.com/nginx/kubernetes-ingress/issues/464
 base: [deployment-own-registry, service]
 ends: rejected route-not-found

@@ -1,4 +1,4 @@
-scenario: a messaging server on a fixed node port, with two paths for its connections and a long drain
+scenario: a messaging server on a fixed node port, with two connection paths and a long `drain`, is promoted
 source: https://github.com/centrifugal/helm-charts/blob/HEAD/charts/centrifugo/templates/service.yaml
 with:
   image: registry.example/centrifugo:v5.4.1

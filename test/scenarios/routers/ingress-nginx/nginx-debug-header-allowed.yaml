@@ -1,4 +1,4 @@
-scenario: a header leads to the canary of an nginx Ingress while the weights rise
+scenario: "with `allow: counted-preview`, a `preview` header reaches the ingress-nginx canary while the weights increase"
 source: https://github.com/fluxcd/flagger/issues/1838
 base: [deployment-own-registry, service, ingress, auto-metrics]
 with:

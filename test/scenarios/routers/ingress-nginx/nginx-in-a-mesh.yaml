@@ -1,4 +1,4 @@
-scenario: an Ingress that calls the address of the Service, as nginx does in a mesh
+scenario: a release through an Ingress with `service-upstream`, as used in a mesh, is promoted
 source: https://github.com/kubernetes/ingress-nginx/pull/3876
 base: [deployment, service]
 users: ingress/web

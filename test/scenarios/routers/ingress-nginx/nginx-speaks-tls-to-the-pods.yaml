@@ -1,4 +1,4 @@
-scenario: an Ingress that speaks TLS with the pods on port 443, and checks their certificate
+scenario: a release through an Ingress that uses verified TLS to the pods on port 443 is promoted
 source: https://github.com/kubernetes/ingress-nginx/issues/10051
 base: [deployment, service, ingress, auto-metrics]
 users: ingress/web

@@ -1,4 +1,4 @@
-scenario: an Ingress that lets the office in and asks all others for a password
+scenario: a release through an Ingress that combines an IP allowlist with basic authentication is promoted
 source: https://github.com/kubernetes/ingress-nginx/issues/2033
 base: [deployment, service, ingress, auto-metrics]
 users: ingress/web

@@ -1,4 +1,4 @@
-scenario: an Ingress that only redirects an old host stands beside the one that serves
+scenario: a bad version is rolled back when a second Ingress only redirects an old host
 source: https://github.com/kubernetes/ingress-nginx/issues/9453
 base: [deployment-own-registry, service, ingress, auto-metrics]
 with:

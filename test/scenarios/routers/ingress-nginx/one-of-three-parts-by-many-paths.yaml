@@ -1,4 +1,4 @@
-scenario: the gateway of three parts, which one Ingress leads to by many paths of all types, is released
+scenario: one of three components behind an Ingress with many paths of every path type is promoted
 source: https://github.com/BerriAI/litellm/pull/35700
 with:
   image: ghcr.io/acme/llm-gateway:2

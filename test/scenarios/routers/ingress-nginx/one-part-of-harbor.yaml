@@ -1,4 +1,4 @@
-scenario: one of many parts of a chart, all behind one Ingress by their paths
+scenario: one Harbor component is promoted when all components share one Ingress by path
 source: helm install, Harbor's chart
 with:
   image: goharbor/harbor-portal:v2.14.1

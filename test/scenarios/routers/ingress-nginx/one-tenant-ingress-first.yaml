@@ -1,4 +1,4 @@
-scenario: of the nginx Ingresses of three tenants one is named, and the owner hears of the others
+scenario: when `route` names one of three tenants' Ingresses, the other two get a warning
 source: https://github.com/fluxcd/flagger/issues/1159
 base: [deployment-own-registry, service, ingress, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: the only Ingress was marked as a canary by its owner, and is refused with that annotation
+scenario: an app whose only Ingress has the `canary` annotation is rejected, and the error names the annotation
 source: https://github.com/kubernetes/ingress-nginx/issues/11085
 base: [deployment-own-registry, service-numeric-target, ingress]
 with:

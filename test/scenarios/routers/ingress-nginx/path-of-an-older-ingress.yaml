@@ -1,4 +1,4 @@
-scenario: an Ingress for a path that an older one still leads elsewhere gets no canary, which would take its requests
+scenario: an Ingress is rejected when an older Ingress routes the same path to another Service
 source: ingress-nginx, a move from one Ingress to another without its webhook
 base: [deployment, service-unnamed-port]
 with:

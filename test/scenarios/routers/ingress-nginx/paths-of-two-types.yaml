@@ -1,4 +1,4 @@
-scenario: an Ingress with an exact path and all below it, to the same Service
+scenario: a release through an Ingress with an Exact path and a Prefix path to the same Service is promoted
 source: https://github.com/argoproj/argo-rollouts/issues/3541
 base: [deployment, service]
 users: ingress/web

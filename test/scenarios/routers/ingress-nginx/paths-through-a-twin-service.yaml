@@ -1,4 +1,4 @@
-scenario: a path that leads to the same pods through a twin Service stays on stable, with 25 of 50 requests a second
+scenario: a path that reaches the same pods through a second Service stays on stable, and its request rate is reported
 source: https://github.com/kubernetes/ingress-nginx/issues/4028
 base: [deployment-own-registry, service, auto-metrics]
 with:

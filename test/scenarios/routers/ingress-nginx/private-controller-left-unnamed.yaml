@@ -1,4 +1,4 @@
-scenario: "of a public and a private Ingress only the public is named: the other is warned of"
+scenario: when `route` names only the public Ingress, the private one gets a warning
 source: https://github.com/fluxcd/flagger/issues/498
 base: [deployment, service-numeric-target, ingress, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: an identity server with a public and an admin Service, of which only the first has an Ingress
+scenario: an identity server is promoted when only its public Service has an Ingress, and the report names the admin Service
 source: https://github.com/ory/k8s/blob/HEAD/helm/charts/kratos/templates/service-public.yaml
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: two controllers of nginx, for the public and for the office, each with an Ingress of the app
+scenario: a public and an internal Ingress on two ingress-nginx controllers are split together
 source: https://github.com/argoproj/argo-rollouts/issues/2001
 base: [deployment, service]
 with:

@@ -1,4 +1,4 @@
-scenario: a workload, its Service and its Ingress as Rancher makes them
+scenario: a Deployment, Service and Ingress created by Rancher are promoted
 source: https://github.com/argoproj/argo-rollouts/issues/1070
 with:
   image: ghcr.io/acme/web:2

@@ -1,4 +1,4 @@
-scenario: an Ingress with a regular expression, a rewrite and the name of a port
+scenario: a release through an Ingress with a regex path, a rewrite and a named port is promoted
 source: https://github.com/kubernetes/ingress-nginx/issues/3475
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: all traffic at once behind ingress-nginx, with a second Service of the same pods as its fallback
+scenario: "`weights: 100` is promoted behind an Ingress whose `default-backend` is a second Service for the same pods"
 source: https://github.com/argoproj/argo-rollouts/issues/1820
 base: [deployment, service]
 with:

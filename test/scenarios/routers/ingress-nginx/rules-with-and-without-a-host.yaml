@@ -1,4 +1,4 @@
-scenario: a bad version behind one path with a host and three without is rolled back
+scenario: a bad version is rolled back behind an Ingress that has rules with and without a host
 source: https://github.com/fluxcd/flagger/issues/629
 base: [deployment, service, ingress, auto-metrics]
 with:

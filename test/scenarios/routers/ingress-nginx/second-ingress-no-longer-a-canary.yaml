@@ -1,4 +1,4 @@
-scenario: a second Ingress of the same path whose canary annotation was set to false
+scenario: 'a second Ingress for the same path with `canary: "false"` does not block the release'
 source: https://github.com/kubernetes/ingress-nginx/issues/6825
 base: [deployment, service, ingress]
 ends: promoted completed

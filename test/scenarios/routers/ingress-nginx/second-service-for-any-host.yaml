@@ -1,4 +1,4 @@
-scenario: the second of two Services of an Ingress for any host, with annotations of three prefixes, is released
+scenario: the second of two Services on an Ingress without a host, with annotations under three prefixes, is promoted
 source: https://github.com/nginx/kubernetes-ingress/issues/304
 with:
   image: ghcr.io/acme/two:2

@@ -1,4 +1,4 @@
-scenario: a chart whose Service selects a component that no pod has is refused with that label
+scenario: a Service that selects a component label that no pod has is rejected, and the error names the label
 source: https://github.com/devops-ia/helm-opencti/issues/258
 with:
   image: registry.example/web:2

@@ -1,4 +1,4 @@
-scenario: a Service without a selector, whose endpoints somebody writes, is refused with the selector to give it
+scenario: a Service without a selector is rejected, and the error suggests the selector to add
 source: https://github.com/kubernetes/ingress-nginx/issues/2476
 base: [deployment]
 ends: rejected service-not-found

@@ -1,4 +1,4 @@
-scenario: an Ingress with one host and a path for each of three apps
+scenario: one of three apps that share an Ingress host by path is promoted
 source: https://github.com/argoproj/argo-rollouts/issues/3541
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: an API behind two Ingresses, one of them shared with a dashboard, is released by the one that is named
+scenario: an API behind two Ingresses is promoted through the one in `route`, and the report names the other
 source: DestinyItemManager/dim-api, kubernetes/dim-api-deployment.yaml
 base: [deployment, service, auto-metrics]
 with:

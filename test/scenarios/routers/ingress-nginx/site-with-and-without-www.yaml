@@ -1,4 +1,4 @@
-scenario: a static site on two hosts, which counts nothing itself, is released without metrics
+scenario: a static site on two hosts that exports no metrics is promoted without canary analysis
 source: ABConvert/spark-os-website, k8s/base/ingress.yaml
 with:
   image: ghcr.io/acme/web:2

@@ -1,4 +1,4 @@
-scenario: a certificate is renewed meanwhile, with an Ingress, a Service and a pod of cert-manager
+scenario: a cert-manager HTTP-01 solver's Ingress, Service and pod do not affect the release
 source: https://github.com/cert-manager/cert-manager/issues/5260
 base: [deployment, service]
 users: ingress/web

@@ -1,4 +1,4 @@
-scenario: an API with strict spread, a sticky Service and a snippet in its Ingress is released
+scenario: an API with strict topology spread, a sticky Service and an Ingress snippet is promoted
 source: AgesEmpire/StellarSwipe-Backends, k8s/base/deployment.yaml
 base: [deployment, auto-metrics]
 users: ingress/web

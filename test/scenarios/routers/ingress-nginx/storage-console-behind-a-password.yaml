@@ -1,4 +1,4 @@
-scenario: a console whose pods prefer to be apart, behind a password of ingress-nginx, is released
+scenario: a console with preferred pod anti-affinity, behind ingress-nginx basic authentication, is promoted
 source: longhorn/longhorn, chart/templates/deployment-ui.yaml
 with:
   image: longhornio/longhorn-ui:v1.9.1

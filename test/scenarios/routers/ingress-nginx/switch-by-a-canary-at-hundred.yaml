@@ -1,4 +1,4 @@
-scenario: a Deployment that gets everything through a canary Ingress at 100 is refused with that Ingress
+scenario: a Deployment reached only through a canary Ingress at weight 100 is rejected, and the error names that Ingress
 source: https://github.com/kubernetes/ingress-nginx/issues/9865
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a Service with a port for devices beside the one of its Ingress is released
+scenario: a Service with an Ingress port and a TCP port exposed by ingress-nginx is promoted
 source: https://github.com/kubernetes/ingress-nginx/issues/5567
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: tenants whose Ingress leads to a second Service are said to stay on stable in a blue-green release
+scenario: in a blue-green release, an Ingress to a second Service gets a warning that its users stay on stable
 source: https://github.com/argoproj/argo-rollouts/issues/2641
 base: [deployment-own-registry, service, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: two tenths of a percent are raised, with a warning, where nothing tells the age of nginx
+scenario: weights below 1% are rounded up with a warning when the ingress-nginx version is unknown
 source: https://github.com/kubernetes/ingress-nginx/issues/9745
 base: [deployment, service, ingress]
 with:

@@ -1,4 +1,4 @@
-scenario: what kubectl create deployment, expose and create ingress make
+scenario: an app made by `kubectl create deployment`, `expose` and `create ingress` is promoted
 source: kubectl create ingress web --class=nginx --rule="web.example.com/*=web:80"
 base: [deployment]
 users: ingress/web

@@ -1,4 +1,4 @@
-scenario: a Service with three ports to one of the pod, beside one for metrics, is released behind nginx
+scenario: a Service with three ports for one container port, plus a metrics Service, is promoted behind ingress-nginx
 source: argoproj/argo-cd, manifests/base/server/argocd-server-service.yaml
 base: [auto-metrics]
 with:

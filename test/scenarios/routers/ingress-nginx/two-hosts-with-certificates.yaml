@@ -1,4 +1,4 @@
-scenario: an nginx Ingress with a certificate and two hosts, one of which is only sent on
+scenario: a release through an Ingress with a certificate, two hosts and a www redirect is promoted
 source: https://github.com/argoproj/argo-rollouts/issues/1708
 base: [deployment, service]
 users: ingress/web

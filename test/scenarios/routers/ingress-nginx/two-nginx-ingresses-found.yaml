@@ -1,4 +1,4 @@
-scenario: two nginx Ingresses of one Service need no name, because they can only be split together
+scenario: two ingress-nginx Ingresses for one Service need no `route`, because they can only be split together
 source: ingress-nginx, one Ingress for each host
 base: [deployment-own-registry, service-unnamed-port]
 users: ingress/web2

@@ -1,4 +1,4 @@
-scenario: two nginx Ingresses of one Service are both split
+scenario: naming one of two ingress-nginx Ingresses for a Service splits both, with a warning
 source: ingress-nginx, one Ingress for each host
 base: [deployment-own-registry, service-unnamed-port]
 with:

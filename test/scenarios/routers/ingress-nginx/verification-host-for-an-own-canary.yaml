@@ -1,5 +1,4 @@
-scenario: a canary Deployment of their own with a host for verification, beside which nginx splits to the Service of the
-  rollout
+scenario: a `canary-deployment` with its own Service and verification host is promoted through ingress-nginx
 source: https://github.com/kubernetes/ingress-nginx/issues/6230
 base: [deployment-own-registry, service, ingress]
 with:

@@ -1,4 +1,4 @@
-scenario: two versions of an API under one host, of which the newer is released
+scenario: the newer of two API versions that share a host by path is promoted
 source: https://github.com/fluxcd/flagger/issues/954
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a chart with a Service and an Ingress of their own for websockets tells who stays on stable
+scenario: a separate Service and Ingress for WebSockets get a warning that their users stay on stable
 source: https://github.com/keephq/helm-charts/pull/53
 base: [deployment, service, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: two delegates of one VirtualService, one for each port of the Service, are split together
+scenario: two delegate VirtualServices, one for each Service port, are split together
 source: https://github.com/argoproj/argo-rollouts/issues/1276
 base: [deployment, service, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: two DestinationRules of one host, for the gateway and for sidecars, hold for the new pods too
+scenario: two DestinationRules for one host, for the gateway and for sidecars, also cover the canary
 source: https://github.com/istio/istio/issues/52519
 base: [deployment, service]
 users: virtualservice/web

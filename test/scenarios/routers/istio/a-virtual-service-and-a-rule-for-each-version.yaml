@@ -1,4 +1,4 @@
-scenario: versions by path, each with a VirtualService and a DestinationRule of its own for the one host
+scenario: when each version has its own VirtualService and DestinationRule for one host, only the released one is split
 source: https://github.com/istio/istio/issues/22997
 with:
   image: registry.example/svc-a:v1-1.1

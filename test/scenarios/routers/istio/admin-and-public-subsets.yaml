@@ -1,4 +1,4 @@
-scenario: a public and an admin Deployment behind one Service, each with its subset and path, of which the public one is released
+scenario: the public Deployment is promoted when it shares a Service with an admin one, each with its own subset and path
 source: https://github.com/argoproj/argo-rollouts/issues/2010
 base: [deployment-own-registry]
 with:

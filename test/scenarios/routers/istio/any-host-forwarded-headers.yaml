@@ -1,4 +1,4 @@
-scenario: a VirtualService for every host that sets the forwarded headers
+scenario: a release through a VirtualService for all hosts that sets `x-forwarded` headers is promoted
 source: https://github.com/fluxcd/flagger/issues/347
 base: [deployment-own-registry, service, auto-metrics]
 users: virtualservice/web

@@ -1,4 +1,4 @@
-scenario: blue-green goes through a VirtualService that was written by hand, named as kubectl abbreviates it
+scenario: a blue-green release through a hand-written VirtualService, named as `vs/NAME`, is promoted
 source: https://github.com/fluxcd/flagger/issues/1715
 base: [auto-metrics]
 with:

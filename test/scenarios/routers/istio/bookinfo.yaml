@@ -1,4 +1,4 @@
-scenario: Istio's sample, a Deployment with a version label, one Service and a VirtualService without subsets
+scenario: Istio's Bookinfo sample, with a version label and a VirtualService without subsets, is promoted
 source: istio.io, Bookinfo
 with:
   image: docker.io/istio/examples-bookinfo-productpage-v1:1.20.4

@@ -1,4 +1,4 @@
-scenario: a caller whose Sidecar lists the host alone follows the VirtualService to the canary
+scenario: a bad version is rolled back when the caller's Sidecar lists only the stable host
 source: https://github.com/banzaicloud/istio-operator/issues/929
 base: [deployment, service, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: chosen users of an app that shares its host with another by paths
+scenario: a release with `match` is promoted when the app shares its Istio host with another app by path
 source: https://github.com/argoproj/argo-rollouts/issues/3879
 base: [deployment-own-registry, service, auto-metrics]
 with:

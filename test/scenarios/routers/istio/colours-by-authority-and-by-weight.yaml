@@ -1,4 +1,4 @@
-scenario: blue is released while green keeps its share and its own host
+scenario: a bad version of blue is rolled back while green keeps its weight and its own host
 source: https://github.com/istio/istio/issues/15186
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a rule for TCP that gives a fifth to a subset of another Service is split in the rest
+scenario: a TCP rule that sends 20% to another Service is split within stable's share, with a warning about connections
 source: https://github.com/fluxcd/flagger/issues/1807
 base: [deployment]
 ends: promoted completed

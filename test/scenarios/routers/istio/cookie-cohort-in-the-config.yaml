@@ -1,4 +1,4 @@
-scenario: a config file gives users with a cookie the new version for two minutes, at a gateway of Istio
+scenario: a cookie `match` with `match-for` in the config file routes those users to the canary at an Istio gateway
 source: https://github.com/fluxcd/flagger/pull/88
 base: [deployment-own-registry, service-numeric-target]
 ends: promoted completed

@@ -1,4 +1,4 @@
-scenario: a VirtualService that delays some requests on purpose is released, and its owner is told
+scenario: a VirtualService that injects delays is promoted with a warning
 source: https://github.com/fluxcd/flagger/issues/703
 base: [deployment, service, auto-metrics]
 users: virtualservice/web

@@ -1,4 +1,4 @@
-scenario: a delegate whose root lies in the namespace of the gateway is found and split
+scenario: a delegate VirtualService whose root is in the gateway's namespace is discovered and split
 source: https://github.com/fluxcd/flagger/pull/1145
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a VirtualService that leads to the one of the team
+scenario: a release through a delegate VirtualService is promoted
 source: https://github.com/argoproj/argo-rollouts/pull/1381
 base: [deployment, service, auto-metrics]
 users: virtualservice/web

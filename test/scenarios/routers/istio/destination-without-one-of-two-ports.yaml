@@ -1,4 +1,4 @@
-scenario: a destination in the mesh that names neither of two ports is split
+scenario: a mesh destination without a port is split when the Service has two ports
 source: https://github.com/fluxcd/flagger/issues/1387
 base: [deployment, service]
 ends: promoted completed

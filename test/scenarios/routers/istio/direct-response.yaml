@@ -1,4 +1,4 @@
-scenario: a VirtualService that answers robots.txt by itself
+scenario: a release through a VirtualService with a `directResponse` for robots.txt is promoted
 source: https://github.com/istio/istio/pull/39776
 base: [deployment, service, auto-metrics]
 users: virtualservice/web

@@ -1,4 +1,4 @@
-scenario: a Service that is exported to the gateway shares its rule with one on another port
+scenario: a Service with `exportTo` is promoted when it shares its rule with a Service on another port
 source: https://github.com/argoproj/argo-rollouts/pull/4332
 base: [deployment, auto-metrics]
 users: virtualservice/web

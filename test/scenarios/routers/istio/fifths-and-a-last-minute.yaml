@@ -1,4 +1,4 @@
-scenario: five steps up to all traffic, the last one shorter, lose no request in a mesh
+scenario: five steps up to 100%, with a shorter last one, lose no requests in a mesh
 source: https://github.com/argoproj/argo-rollouts/issues/587
 base: [deployment, service, auto-metrics]
 with:

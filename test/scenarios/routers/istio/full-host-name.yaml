@@ -1,4 +1,4 @@
-scenario: a VirtualService with full host names, for a Service with a port to debug and one for metrics
+scenario: a release through a VirtualService with FQDN hosts is promoted when the Service has debug and metrics ports
 source: https://github.com/fluxcd/flagger/issues/434
 base: [deployment, auto-metrics]
 users: virtualservice/web

@@ -1,4 +1,4 @@
-scenario: a VirtualService for the gateway with a rewrite, and one for calls inside the mesh
+scenario: a gateway VirtualService with a rewrite and a mesh VirtualService are split together
 source: https://github.com/argoproj/argo-rollouts/issues/1349
 base: [deployment, service, auto-metrics]
 with:

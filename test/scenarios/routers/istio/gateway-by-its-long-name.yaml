@@ -1,4 +1,4 @@
-scenario: a bad version behind a prefix of a VirtualService, which names its gateway like a Service, is rolled back
+scenario: a bad version is rolled back behind a VirtualService that names its gateway by FQDN
 source: https://github.com/fluxcd/flagger/issues/50
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version is found on the way to 100 % in quarters, behind a gateway of the same namespace
+scenario: a bad version is rolled back with steps of 25% behind an Istio gateway in the same namespace
 source: https://github.com/fluxcd/flagger/issues/1471
 base: [deployment, service-numeric-target, auto-metrics]
 with:

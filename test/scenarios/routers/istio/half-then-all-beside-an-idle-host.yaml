@@ -1,4 +1,4 @@
-scenario: half and then all go to the canary, where the VirtualService still has an idle host of that name
+scenario: weights of 50 and 100 are promoted when the VirtualService still has an idle `web-canary` destination
 source: https://github.com/argoproj/argo-rollouts/issues/4642
 base: [deployment, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: half of the calls go to a host outside the cluster, and keep doing so
+scenario: a VirtualService that sends half of its traffic to an external host keeps doing so during the release
 source: https://github.com/istio/istio/issues/8026
 base: [deployment-own-registry, service]
 ends: promoted completed

@@ -1,4 +1,4 @@
-scenario: of two Deployments that each have half of the requests by a subset, one is released
+scenario: one of two Deployments whose subsets each get half of the traffic is promoted
 source: https://github.com/fluxcd/flagger/issues/650
 base: [deployment, auto-metrics]
 users: virtualservice/web

@@ -1,4 +1,4 @@
-scenario: a DestinationRule that keeps users on a pod does not keep them on a version, which is said
+scenario: a DestinationRule with cookie `consistentHash` gets a warning that it pins users to a pod but not to a version
 source: https://github.com/istio/istio/issues/17181
 base: [deployment, service]
 users: virtualservice/web

@@ -1,5 +1,4 @@
-scenario: a Service of another name that balances by a parameter of the query is released, and told that callers meet both
-  versions
+scenario: "`consistentHash` on a query parameter is promoted with a warning that callers reach both versions"
 source: https://github.com/fluxcd/flagger/issues/996
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a VirtualService that ExternalDNS reads, whose only destination has a weight and headers but no port
+scenario: a release through a VirtualService whose only destination has a weight and headers but no port is promoted
 source: https://github.com/fluxcd/flagger/issues/854
 base: [deployment, service, auto-metrics]
 users: virtualservice/web

@@ -1,4 +1,4 @@
-scenario: a VirtualService that names its host with a port too, before one pod with a version
+scenario: a bad version of a single pod is rolled back behind a VirtualService that also lists its host with a port
 source: https://github.com/istio/istio/issues/6469
 base: [deployment, service, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version goes back behind a VirtualService whose hosts are not the Service
+scenario: a bad version is rolled back behind a VirtualService whose `hosts` does not include the Service
 source: BharatDasa/devops-platform, k8s
 base: [deployment, service-numeric-target, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a VirtualService leads to three ports of one Service, two by path and one by TCP
+scenario: a release through a VirtualService with two HTTP rules and a TCP rule for three Service ports is promoted
 source: https://github.com/istio/istio/issues/39811
 base: [deployment-own-registry, service, auto-metrics]
 users: virtualservice/web

@@ -1,4 +1,4 @@
-scenario: a service that only the API gateway of the app calls is split by its VirtualService for the mesh
+scenario: a service that only the app's own API gateway calls is split by its mesh VirtualService
 source: https://github.com/istio/istio/issues/7369
 base: [auto-metrics]
 with:

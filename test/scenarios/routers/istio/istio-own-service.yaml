@@ -1,4 +1,4 @@
-scenario: versions side by side are released by a Service of their own, as the refusal advises
+scenario: one of two Istio versions is promoted once it has its own Service, as the `service-shared` error suggests
 source: istio.io, traffic shifting
 with:
   image: registry.example/svc:1.1

@@ -1,4 +1,4 @@
-scenario: Istio subsets of one Service are served while the other one has no pods
+scenario: one of two Istio subsets of a Service is promoted when the other has no pods
 source: istio.io, traffic shifting
 with:
   image: registry.example/svc:1.1

@@ -1,4 +1,4 @@
-scenario: Istio subsets of one Service are served where one of them has all of the weight
+scenario: one of two Istio subsets of a Service is promoted with a warning when it has all of the weight
 source: istio.io, traffic shifting
 with:
   image: registry.example/svc:1.1

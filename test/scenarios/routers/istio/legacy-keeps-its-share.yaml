@@ -1,4 +1,4 @@
-scenario: a rule that leaves a fifth to a legacy system goes on doing so
+scenario: a VirtualService rule that sends 20% to a legacy system keeps doing so during the release
 source: https://github.com/argoproj/argo-rollouts/issues/1364
 base: [deployment, service, auto-metrics]
 users: virtualservice/web

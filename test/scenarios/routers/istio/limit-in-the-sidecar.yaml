@@ -1,4 +1,4 @@
-scenario: a rate limit in the sidecars of one app holds for the new pods too
+scenario: an EnvoyFilter that rate limits the app's sidecars is copied for the canary
 source: https://github.com/envoyproxy/envoy/issues/30746
 base: [deployment, service]
 users: virtualservice/web

@@ -1,4 +1,4 @@
-scenario: a VirtualService of the mesh is named, and that of the gateway which goes past it is warned of
+scenario: when `route` names only the mesh VirtualService, the gateway's gets a warning that it bypasses the split
 source: https://github.com/istio/istio/issues/12868
 base: [deployment, service-numeric-target, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a mesh with settings for the whole namespace and none for the app
+scenario: a release is promoted in a mesh with a namespace-wide DestinationRule and Sidecar and none for the app
 source: istio.io, mutual TLS for a namespace
 base: [deployment, service]
 users: virtualservice/web

@@ -1,4 +1,4 @@
-scenario: a VirtualService that answers 403 for the metrics to all but Prometheus, with a caller that may see only this host
+scenario: a release through a VirtualService that returns 403 for /metrics to all callers but Prometheus is promoted
 source: https://github.com/istio/istio/issues/53674
 base: [deployment, service]
 ends: promoted completed

@@ -1,4 +1,4 @@
-scenario: a VirtualService that copies its requests to a Service beside
+scenario: a release through a VirtualService that mirrors requests to another Service is promoted
 source: https://github.com/fluxcd/flagger/issues/1415
 base: [deployment, service, auto-metrics]
 users: virtualservice/web

@@ -1,4 +1,4 @@
-scenario: half of the requests to a subset are copied first, with the share written as Istio has it
+scenario: "`mirror: 50` without a percent sign is accepted for a VirtualService that routes to a subset"
 source: https://github.com/servicemesher/istio-handbook/pull/214
 base: [deployment-own-registry, service-numeric-target]
 with:

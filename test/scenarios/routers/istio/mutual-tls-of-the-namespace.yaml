@@ -1,4 +1,4 @@
-scenario: mutual TLS for the whole namespace holds for the new pods too
+scenario: namespace-wide mutual TLS also covers the canary pods
 source: https://github.com/istio/istio/issues/13803
 base: [deployment, service]
 users: virtualservice/web

@@ -1,4 +1,4 @@
-scenario: a VirtualService, and a DestinationRule for mutual TLS without subsets
+scenario: a release through a VirtualService with a mutual TLS DestinationRule without subsets is promoted
 source: istio.io, Traffic management
 base: [deployment, service]
 ends: promoted completed

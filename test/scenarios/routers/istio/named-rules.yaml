@@ -1,4 +1,4 @@
-scenario: a VirtualService whose rules all have names, one of them a redirect
+scenario: a release through a VirtualService with named rules, including a redirect, is promoted
 source: https://github.com/argoproj/argo-rollouts/issues/4741
 base: [deployment, service]
 ends: promoted completed

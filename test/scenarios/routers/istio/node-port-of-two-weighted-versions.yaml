@@ -1,4 +1,4 @@
-scenario: one of two weighted versions behind a NodePort Service of the mesh is released
+scenario: one of two weighted versions behind a NodePort Service in the mesh is promoted
 source: https://github.com/istio/istio/issues/7275
 with:
   image: ghcr.io/acme/callme-v2:2

@@ -1,4 +1,4 @@
-scenario: a rule without a port splits the calls of both ports of a Service
+scenario: a VirtualService rule without a port splits both Service ports, and a bad version is rolled back
 source: https://github.com/fluxcd/flagger/issues/263
 base: [deployment, service, auto-metrics]
 with:

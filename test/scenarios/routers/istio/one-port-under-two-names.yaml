@@ -1,4 +1,4 @@
-scenario: a container whose one port has a name for users and one for monitoring
+scenario: a container that declares one port under two names is promoted
 source: https://github.com/fluxcd/flagger/issues/1441
 base: [deployment, service, auto-metrics]
 users: virtualservice/web

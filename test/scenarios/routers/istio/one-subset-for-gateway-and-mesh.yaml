@@ -1,4 +1,4 @@
-scenario: the only subset of a Service, with all the weight for gateway and mesh, is released
+scenario: a Service's only subset, with all gateway and mesh traffic, is promoted
 source: https://github.com/istio/istio/pull/4150
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a VirtualService to the only subset of a Service, by the version of its pods
+scenario: a release through a VirtualService to a Service's only subset, selected by version label, is promoted
 source: https://github.com/argoproj/argo-rollouts/issues/617
 base: [deployment, service]
 users: virtualservice/web

@@ -1,4 +1,4 @@
-scenario: a shop with a gateway of Istio, and a load balancer that goes past it
+scenario: a frontend behind an Istio gateway is promoted, with a warning that its LoadBalancer Service bypasses the route
 source: https://github.com/GoogleCloudPlatform/microservices-demo/issues/271
 with:
   image: ghcr.io/acme/frontend:2

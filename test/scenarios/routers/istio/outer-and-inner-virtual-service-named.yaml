@@ -1,4 +1,4 @@
-scenario: a VirtualService for the gateway, with CORS, and one for the mesh return a bad version together
+scenario: a bad version is rolled back on both a gateway VirtualService with CORS and a mesh VirtualService
 source: https://github.com/fluxcd/flagger/issues/1175
 base: [deployment, service, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a DestinationRule for all hosts of the namespace needs no copy
+scenario: a wildcard DestinationRule for the whole namespace is not copied
 source: https://github.com/fluxcd/flagger/issues/439
 base: [deployment, service, auto-metrics]
 users: virtualservice/web

@@ -1,4 +1,4 @@
-scenario: a preview by the header that the only rule wants to be absent is refused
+scenario: "`preview` on a header that the VirtualService's only rule excludes with `withoutHeaders` is rejected"
 source: https://github.com/argoproj/argo-rollouts/issues/2767
 base: [deployment-own-registry, service, auto-metrics]
 with:

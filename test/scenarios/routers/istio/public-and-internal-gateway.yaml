@@ -1,4 +1,4 @@
-scenario: two VirtualServices, for the public and the internal gateway, are refused with the block that names both
+scenario: VirtualServices for a public and an internal gateway are rejected as ambiguous, and the error lists both
 source: https://github.com/istio/istio/issues/16943
 base: [deployment, service]
 users: virtualservice/web-public

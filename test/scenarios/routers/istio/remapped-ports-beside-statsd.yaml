@@ -1,4 +1,4 @@
-scenario: a Service that remaps two ports and leaves out that of a statsd container is split on both
+scenario: a Service that remaps two ports and omits a statsd sidecar's port is split on both ports
 source: https://github.com/fluxcd/flagger/issues/927
 base: [deployment, service, auto-metrics]
 users: virtualservice/web

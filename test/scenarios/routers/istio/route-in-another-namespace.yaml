@@ -1,4 +1,4 @@
-scenario: a route in another namespace is refused with where it has to be
+scenario: "`route: virtualservice/NAME.NAMESPACE` for a VirtualService in another namespace is rejected as not found"
 source: gateways and their routes in a namespace of their own
 with:
   image: registry.example/api:2

@@ -1,4 +1,4 @@
-scenario: a VirtualService that gives one calling app more time, by the labels of its pods
+scenario: a release through a VirtualService that gives one caller a longer timeout by `sourceLabels` is promoted
 source: https://github.com/fluxcd/flagger/pull/1024
 base: [deployment, service, auto-metrics]
 users: virtualservice/web

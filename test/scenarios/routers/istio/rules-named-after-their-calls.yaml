@@ -1,4 +1,4 @@
-scenario: a VirtualService for its own namespace, with rules named after method and path and headers on a destination
+scenario: a release through a namespace-local VirtualService with rules named by method and path is promoted
 source: https://github.com/istio/istio/issues/38934
 base: [deployment-own-registry, service, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a Service, a rule and a route that Istio shows only to their namespace and that of the gateway
+scenario: a release is promoted when the Service, DestinationRule and VirtualService are limited by `exportTo`
 source: https://github.com/argoproj/argo-rollouts/issues/3141
 base: [deployment, service]
 users: virtualservice/web

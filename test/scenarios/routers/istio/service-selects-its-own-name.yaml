@@ -1,4 +1,4 @@
-scenario: a Service behind a VirtualService that selects its own name, not the label of the pods, is told both
+scenario: a Service whose selector does not match the pods' label is rejected, and the error shows both values
 source: https://github.com/istio/istio/issues/7662
 with:
   image: registry.example/hello:2

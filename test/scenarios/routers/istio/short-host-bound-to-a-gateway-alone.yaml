@@ -1,4 +1,4 @@
-scenario: a VirtualService for the short name of the Service, bound to a gateway alone, is released
+scenario: a bad version is rolled back behind a gateway-only VirtualService for the Service's short name
 source: https://github.com/KanishJebaMathewM/Truxify/pull/3594
 base: [auto-metrics]
 with:

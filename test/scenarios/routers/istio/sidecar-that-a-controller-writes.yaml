@@ -1,4 +1,4 @@
-scenario: a Sidecar that a controller owns is copied for the canary
+scenario: an Istio Sidecar that a controller owns is copied for the canary
 source: https://github.com/istio/istio/issues/45806
 with:
   image: ghcr.io/acme/web:2

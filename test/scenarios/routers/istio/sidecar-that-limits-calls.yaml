@@ -1,4 +1,4 @@
-scenario: a Sidecar that lets the app call only its namespace holds for the new pods too
+scenario: an Istio Sidecar that limits the app's egress to its namespace also covers the canary pods
 source: https://github.com/istio/istio/issues/30798
 base: [deployment, service]
 ends: promoted completed

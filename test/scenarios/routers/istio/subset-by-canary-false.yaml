@@ -1,4 +1,4 @@
-scenario: 'a subset that selects `canary: "false"`, beside an empty one for the canary, is released'
+scenario: 'a subset that selects `canary: "false"` is promoted when the `canary` subset has no pods'
 source: https://github.com/argoproj/argo-rollouts/issues/3884
 base: [deployment-own-registry, service, auto-metrics]
 users: virtualservice/web

@@ -1,4 +1,4 @@
-scenario: a VirtualService that leads to a subset which no DestinationRule defines is told so
+scenario: a VirtualService that uses a subset that no DestinationRule defines gets a warning
 source: https://github.com/istio/istio/issues/6335
 with:
   image: ghcr.io/acme/details-v1:2

@@ -1,4 +1,4 @@
-scenario: subsets by the number of a build, with capitals, half and half under the full name of the host
+scenario: one of two evenly weighted subsets, selected by a build label with capitals under an FQDN host, is promoted
 source: https://github.com/istio/istio/issues/5843
 base: [auto-metrics]
 with:

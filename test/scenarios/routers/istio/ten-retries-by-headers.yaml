@@ -1,4 +1,4 @@
-scenario: a bad version behind a rule that retries ten times is found by what the pods count
+scenario: a bad version behind a VirtualService with ten retries is rolled back by its pods' own metrics
 source: https://github.com/fluxcd/flagger/issues/69
 base: [deployment, service-numeric-target, auto-metrics]
 with:

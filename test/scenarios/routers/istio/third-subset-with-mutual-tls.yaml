@@ -1,4 +1,4 @@
-scenario: the third of three versions, which has all traffic by its subset and mutual TLS, is released
+scenario: the third of three versions, whose subset has all traffic and uses mutual TLS, is promoted
 source: https://github.com/istio/istio.io/issues/2203
 base: [auto-metrics]
 with:

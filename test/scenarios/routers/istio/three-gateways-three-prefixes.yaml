@@ -1,4 +1,4 @@
-scenario: a bad version goes back on three VirtualServices, each with its gateway and prefix
+scenario: a bad version is rolled back on three VirtualServices, each with its own gateway and prefix
 source: https://github.com/fluxcd/flagger/issues/1632
 base: [deployment-own-registry, service, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: one of three versions behind a Service, with subsets and no VirtualService, is told what is missing
+scenario: one of three versions behind a Service without a VirtualService is rejected, and the error suggests one
 source: https://github.com/istio/istio/issues/19813
 with:
   image: ghcr.io/acme/reviews-v2:2

@@ -1,4 +1,4 @@
-scenario: three VirtualServices of one Service are refused with all their names
+scenario: three VirtualServices for one Service are rejected as ambiguous, and the error lists them
 source: https://github.com/argoproj/argo-rollouts/issues/1100
 base: [deployment, service-numeric-target]
 users: virtualservice/web

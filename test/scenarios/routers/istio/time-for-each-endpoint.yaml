@@ -1,4 +1,4 @@
-scenario: a VirtualService with a time limit for each endpoint, for the gateway and the mesh
+scenario: a release through a gateway and mesh VirtualService with a timeout for each endpoint is promoted
 source: https://github.com/fluxcd/flagger/issues/673
 base: [deployment, service, auto-metrics]
 users: virtualservice/web

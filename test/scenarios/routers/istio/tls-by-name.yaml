@@ -1,4 +1,4 @@
-scenario: a VirtualService that passes TLS through by the name of the server
+scenario: a release through a VirtualService with TLS passthrough by SNI is promoted
 source: https://github.com/argoproj/argo-rollouts/issues/2501
 with:
   image: ghcr.io/acme/proxy:2

@@ -1,4 +1,4 @@
-scenario: an app whose sidecars want mutual TLS and a token of each caller
+scenario: an app whose sidecars require mutual TLS and a JWT is promoted
 source: https://github.com/fluxcd/flagger/issues/1237
 base: [deployment, service]
 users: virtualservice/web

@@ -1,4 +1,4 @@
-scenario: a second version that serves users is not taken for a background worker, and a subset is advised
+scenario: a Service shared with a second version is rejected with a hint about subsets, not about background workers
 source: istio/istio, samples/helloworld
 with:
   image: registry.example/web:3

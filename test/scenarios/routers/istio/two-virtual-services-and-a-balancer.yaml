@@ -1,4 +1,4 @@
-scenario: two VirtualServices to a frontend that has a load balancer too are named, with the block to paste
+scenario: two VirtualServices for a frontend that also has a LoadBalancer are rejected as ambiguous
 source: https://github.com/istio/istio/issues/13267
 with:
   image: ghcr.io/acme/frontend:2

@@ -1,4 +1,4 @@
-scenario: of two VirtualServices with one host, each for its own prefix, the right one is split
+scenario: when two VirtualServices share a host by prefix, only the one for the released Service is split
 source: https://github.com/fluxcd/flagger/issues/65
 with:
   image: ghcr.io/acme/api:2

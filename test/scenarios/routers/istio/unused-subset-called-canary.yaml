@@ -1,4 +1,4 @@
-scenario: a VirtualService of many rules is split beside a DestinationRule with an unused subset called canary
+scenario: a VirtualService with many rules is split when its DestinationRule has an unused subset named `canary`
 source: Antobtez/Adverant-Nexus-Plugin-OpenClaw, k8s
 base: [auto-metrics]
 with:

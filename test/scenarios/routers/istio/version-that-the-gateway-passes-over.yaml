@@ -1,4 +1,4 @@
-scenario: the version to which the gateway sends nothing is refused, and told so
+scenario: a version whose subset gets no traffic from the VirtualService is rejected, and the error names the subsets
 source: https://github.com/istio/istio/issues/12960
 with:
   image: ghcr.io/acme/hello-v1:2

@@ -1,4 +1,4 @@
-scenario: a VirtualService that lies in the namespace of the gateway is refused with where it has to be
+scenario: a VirtualService in the gateway's namespace is rejected as not found when `route` omits the namespace
 source: https://github.com/fluxcd/flagger/issues/77
 base: [deployment, service]
 with:

@@ -1,4 +1,4 @@
-scenario: "a VirtualService that has the caller as its host is warned of: calls of the Service are not split"
+scenario: a VirtualService whose `hosts` names the caller gets a warning that calls to the Service are not split
 source: https://github.com/istio/istio/issues/9268
 base: [deployment, service-numeric-target]
 with:

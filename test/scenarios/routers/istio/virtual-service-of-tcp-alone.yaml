@@ -1,4 +1,4 @@
-scenario: an old server with a protocol of its own is split by connections
+scenario: a TCP-only VirtualService is promoted with a warning that it splits connections
 source: https://github.com/fluxcd/flagger/issues/1021
 base: [deployment-own-registry, service]
 ends: promoted completed

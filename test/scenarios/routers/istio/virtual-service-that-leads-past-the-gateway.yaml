@@ -1,4 +1,4 @@
-scenario: an app whose VirtualService leads only to others is told where it leads
+scenario: a VirtualService that routes only to other Services is rejected, and the error lists them
 source: 2025-demo-01/svc-gateway, k8s
 with:
   image: ghcr.io/acme/web:2

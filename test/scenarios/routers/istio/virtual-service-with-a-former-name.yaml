@@ -1,4 +1,4 @@
-scenario: a VirtualService that names a Service which is not there is refused with that name
+scenario: a VirtualService that routes to a missing Service is rejected, and the error shows that name
 source: Azure-Samples/ai-policy-engine, k8s
 with:
   image: ghcr.io/acme/web:2

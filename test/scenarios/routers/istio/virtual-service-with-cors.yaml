@@ -1,4 +1,4 @@
-scenario: a VirtualService with CORS, retries and a time limit, for the gateway and the mesh
+scenario: a release through a gateway and mesh VirtualService with CORS, retries and a timeout is promoted
 source: https://github.com/fluxcd/flagger/issues/58
 base: [deployment, service]
 users: virtualservice/web

@@ -1,4 +1,4 @@
-scenario: a rule that warms new pods up is no obstacle
+scenario: a DestinationRule with `warmupDurationSecs` does not block the release
 source: https://github.com/fluxcd/flagger/pull/1540
 base: [deployment, service-numeric-target, auto-metrics]
 users: virtualservice/web

@@ -1,4 +1,4 @@
-scenario: a DestinationRule that keeps calls in their zone and ejects failing pods holds for the new pods too
+scenario: a DestinationRule with locality load balancing and outlier detection also covers the canary
 source: https://github.com/fluxcd/flagger/issues/1719
 base: [deployment, service, auto-metrics]
 users: virtualservice/web

@@ -1,4 +1,4 @@
-scenario: a rule that shares requests out between zones, with no simple balancer, goes with a bad version
+scenario: a bad version is rolled back when its DestinationRule distributes traffic by zone without a `simple` balancer
 source: https://github.com/fluxcd/flagger/issues/1706
 base: [deployment, service-numeric-target, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: an Ingress of the managed nginx of AKS is found and split
+scenario: an Ingress of the AKS application routing add-on is discovered and split
 source: https://github.com/Azure/AKS/issues/4053
 base: [deployment, service]
 users: ingress/web

@@ -1,4 +1,4 @@
-scenario: an Ingress of Azure's Application Gateway is refused with what works there
+scenario: "an Azure Application Gateway Ingress is rejected, and the error suggests an HTTPRoute or `route: replicas`"
 source: AKS, with its add-on for Application Gateway
 base: [deployment, service]
 users: service/web

@@ -1,4 +1,4 @@
-scenario: the Ingress of a chart that names no class is named, with what to write
+scenario: a chart's Ingress without a class is skipped by route discovery, and the error suggests `nginx/web`
 source: prometheus-community/helm-charts, charts/prometheus-json-exporter/templates/ingress.yaml
 with:
   image: ghcr.io/acme/web:2

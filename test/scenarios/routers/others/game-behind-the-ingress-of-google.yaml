@@ -1,4 +1,4 @@
-scenario: an Ingress of the class gce is named as one that cannot split, with the way on
+scenario: "an Ingress of class `gce` is rejected because it cannot split traffic, and the error suggests `route: replicas`"
 source: 26-CloudAI/loa-main, k8s/base
 with:
   image: asia-northeast3-docker.pkg.dev/acme/arena/server:4f2a9c1

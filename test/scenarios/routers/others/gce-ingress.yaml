@@ -1,4 +1,4 @@
-scenario: an Ingress of class gce, as GKE has it
+scenario: a GKE Ingress with the class annotation `gce` is rejected, and the error suggests an HTTPRoute
 source: cloud.google.com, kubectl apply of the first Ingress
 base: [deployment, service]
 ends: rejected route-not-found

@@ -1,4 +1,4 @@
-scenario: an HTTPProxy with one route for h2c and one for WebSockets to the same port is planned
+scenario: "`command: plan` accepts an HTTPProxy with h2c and WebSocket routes to the same port"
 source: https://github.com/projectcontour/contour/issues/7371
 base: [deployment, service]
 with:

@@ -1,4 +1,4 @@
-scenario: an Ingress of class haproxy is refused with what works there
+scenario: "an Ingress of class `haproxy` is rejected, and the error suggests `route: replicas`"
 source: https://github.com/argoproj/argo-rollouts/issues/1106
 base: [deployment, service, ingress]
 ends: rejected route-not-found

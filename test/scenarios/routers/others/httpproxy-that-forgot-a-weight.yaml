@@ -1,4 +1,4 @@
-scenario: an HTTPProxy that gives a weight only to another Service is told that the app gets nothing
+scenario: an HTTPProxy that gives a weight only to another Service is rejected, because stable gets no traffic
 source: https://github.com/projectcontour/contour/issues/3779
 base: [deployment, service]
 with:

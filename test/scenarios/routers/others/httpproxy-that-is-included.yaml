@@ -1,4 +1,4 @@
-scenario: the HTTPProxy of a team is found behind the one that includes it
+scenario: route discovery finds an HTTPProxy that a root HTTPProxy includes
 source: https://github.com/fluxcd/flagger/pull/397
 base: [deployment, service]
 with:

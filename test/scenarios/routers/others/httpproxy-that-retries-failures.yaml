@@ -1,4 +1,4 @@
-scenario: an HTTPProxy with retries and timeouts is planned
+scenario: "`command: plan` accepts an HTTPProxy with retries and timeouts"
 source: https://github.com/fluxcd/flagger/pull/1223
 base: [deployment-own-registry, service]
 with:

@@ -1,4 +1,4 @@
-scenario: an HTTPProxy whose other route has the canary of another app
+scenario: "`command: plan` accepts an HTTPProxy whose other route has another app's canary"
 source: https://github.com/argoproj-labs/rollouts-plugin-trafficrouter-contour/issues/15
 with:
   image: ghcr.io/acme/web:2

@@ -1,4 +1,4 @@
-scenario: an HTTPProxy that copies requests to a sampler is planned, and the mirror is no share
+scenario: "`command: plan` accepts an HTTPProxy with a mirror Service, and does not count the mirror's weight"
 source: https://github.com/projectcontour/contour/issues/1889
 base: [deployment, service-numeric-target]
 with:

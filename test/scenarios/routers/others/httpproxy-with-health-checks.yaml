@@ -1,4 +1,4 @@
-scenario: an HTTPProxy that checks the health of two weighted Services and speaks TLS with them
+scenario: "`command: plan` accepts an HTTPProxy with health checks and TLS for two weighted Services"
 source: https://github.com/projectcontour/contour/issues/7358
 base: [deployment, service]
 with:

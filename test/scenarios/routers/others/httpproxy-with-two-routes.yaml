@@ -1,4 +1,4 @@
-scenario: an HTTPProxy of Contour with two routes to the Service is found and planned
+scenario: "`command: plan` discovers a Contour HTTPProxy with two routes to the Service"
 source: https://github.com/argoproj-labs/rollouts-plugin-trafficrouter-contour/issues/75
 base: [deployment, service]
 with:

@@ -1,4 +1,4 @@
-scenario: an Ingress that Istio serves is refused with what splits there
+scenario: an Ingress of class `istio` is rejected, and the error suggests an HTTPRoute
 source: istio.io, Kubernetes Ingress
 base: [deployment, service]
 users: service/web

@@ -1,4 +1,4 @@
-scenario: an Ingress of Skipper with filters and a predicate is released
+scenario: a release through a Skipper Ingress with filters and a predicate is promoted
 source: https://github.com/fluxcd/flagger/issues/452
 base: [deployment-own-registry, service]
 with:

@@ -1,4 +1,4 @@
-scenario: an Ingress of Tailscale, which splits nothing, is refused with what works there
+scenario: "a Tailscale Ingress is rejected because it cannot split traffic, and the error suggests `route: replicas`"
 source: https://github.com/tailscale/tailscale/issues/10910
 base: [deployment, service]
 users: service/web

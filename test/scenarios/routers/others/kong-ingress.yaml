@@ -1,4 +1,4 @@
-scenario: an Ingress of class kong is refused with the HTTPRoute that Kong splits by
+scenario: an Ingress of class `kong` is rejected, and the error suggests an HTTPRoute
 source: https://github.com/argoproj/argo-rollouts/issues/782
 base: [deployment, service]
 ends: rejected route-not-found

@@ -1,4 +1,4 @@
-scenario: a Mapping that stands in an annotation of the Service is no object, and is refused with that annotation
+scenario: an Emissary Mapping that exists only as a Service annotation is rejected, and the error names the annotation
 source: https://github.com/emissary-ingress/emissary/issues/719
 base: [deployment-own-registry, service-numeric-target]
 with:

@@ -1,4 +1,4 @@
-scenario: a Mapping of Emissary with its timeout is found and split
+scenario: an Emissary Mapping with a timeout is discovered and split
 source: https://github.com/argoproj/argo-rollouts/issues/972
 base: [deployment, service]
 ends: promoted completed

@@ -1,4 +1,4 @@
-scenario: a Mapping whose service begins with https:// is found and split
+scenario: an Emissary Mapping whose `service` starts with `https://` is discovered and split
 source: https://github.com/argoproj/argo-rollouts/issues/3593
 base: [deployment]
 with:

@@ -1,4 +1,4 @@
-scenario: a Mapping with the namespace in its host and a hash of the address is released with a warning
+scenario: an Emissary Mapping with `ring_hash` on the source IP is promoted with a warning
 source: https://github.com/emissary-ingress/emissary/issues/2165
 base: [deployment-own-registry, service]
 ends: promoted completed

@@ -1,4 +1,4 @@
-scenario: an Ingress of an nginx that reads annotations under another prefix is told of it in the plan
+scenario: "`command: plan` mentions the annotation prefix for an nginx Ingress that uses a custom one"
 source: https://github.com/fluxcd/flagger/pull/293
 base: [deployment-own-registry, service]
 with:

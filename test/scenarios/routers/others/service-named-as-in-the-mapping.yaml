@@ -1,4 +1,4 @@
-scenario: a Service that is typed with its own namespace behind it, as the Mapping has it, is that Service
+scenario: "`service: web.shop`, with the namespace as in an Emissary Mapping, is read as the Service `web`"
 source: https://github.com/argoproj/argo-rollouts/issues/1417
 base: [deployment-own-registry, service-numeric-target]
 with:

@@ -1,4 +1,4 @@
-scenario: an HTTPProxy that passes connections on over TLS is planned, and says that connections are split
+scenario: "`command: plan` accepts an HTTPProxy with a TLS `tcpproxy`, and warns that it splits connections"
 source: https://github.com/projectcontour/contour/issues/2188
 base: [deployment]
 with:

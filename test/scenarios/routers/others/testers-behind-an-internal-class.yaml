@@ -1,4 +1,4 @@
-scenario: an Ingress whose class annotation says internal is named as nginx, with a header for testers
+scenario: "an Ingress with the class annotation `internal` is promoted with `route: nginx/web` and a `preview` header"
 source: https://github.com/kubernetes/ingress-nginx/issues/4218
 base: [deployment-own-registry, service-numeric-target, auto-metrics]
 with:

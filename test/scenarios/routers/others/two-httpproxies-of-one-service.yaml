@@ -1,4 +1,4 @@
-scenario: two HTTPProxies of one Service are named and planned together
+scenario: "`command: plan` accepts two HTTPProxies for one Service when `route` lists both"
 source: https://github.com/argoproj-labs/rollouts-plugin-trafficrouter-contour/issues/19
 base: [deployment, service]
 with:

@@ -1,4 +1,4 @@
-scenario: two Ingresses without a class, with the limits of HAProxy, are told the split by pods
+scenario: "two classless Ingresses with HAProxy limit annotations are rejected, and the error suggests `route: replicas`"
 source: https://github.com/jcmoraisjr/haproxy-ingress/issues/426
 base: [deployment, service]
 ends: rejected route-not-found

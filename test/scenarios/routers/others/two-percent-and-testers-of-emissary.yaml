@@ -1,4 +1,4 @@
-scenario: a Mapping gives the new version 2 % of its users, and to testers by a header whose value is true
+scenario: a release through an Emissary Mapping with a 2% weight and a `preview` header set to `true` is promoted
 source: https://github.com/emissary-ingress/emissary/issues/1227
 base: [deployment-own-registry, service-numeric-target]
 with:

@@ -1,4 +1,4 @@
-scenario: a VirtualServer with its own limits for an upstream is found and split
+scenario: an F5 VirtualServer with custom upstream limits is discovered and split
 source: https://github.com/nginx/kubernetes-ingress/issues/10641
 base: [deployment, service]
 ends: promoted completed

@@ -1,4 +1,4 @@
-scenario: a VirtualServer that hands its paths on says which VirtualServerRoute to name
+scenario: a VirtualServer that only delegates is rejected, and the error suggests its VirtualServerRoute
 source: nginx/kubernetes-ingress, examples/custom-resources/basic-configuration-vsr/cafe-virtual-server.yaml
 base: [deployment-own-registry, service-unnamed-port]
 with:

@@ -1,4 +1,4 @@
-scenario: a VirtualServer whose routes match by method, and partly redirect, is released
+scenario: a release through a VirtualServer with method matches and redirects is promoted
 source: https://github.com/nginx/kubernetes-ingress/issues/5445
 base: [deployment-own-registry, service]
 ends: promoted completed

@@ -1,4 +1,4 @@
-scenario: a tenth of six pods is one pod beside them, where a quarter may be unavailable
+scenario: "with `route: replicas`, 10% of six pods is one canary pod, and `maxUnavailable: 25%` is accepted"
 source: https://github.com/argoproj/argo-rollouts/issues/1726
 base: [deployment-own-registry, service-numeric-target, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: one pod of an admission webhook is refused the usual weights, with the one that works
+scenario: "the default weights are rejected for a single-pod webhook with `route: replicas`, and the error suggests 50"
 source: cert-manager/cert-manager, deploy/charts/cert-manager/templates/webhook-service.yaml
 with:
   image: ghcr.io/acme/web:2

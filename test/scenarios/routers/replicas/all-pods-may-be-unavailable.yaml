@@ -1,4 +1,4 @@
-scenario: a chart whose pods may all be unavailable is refused while the canary has fewer pods than stable
+scenario: "`maxUnavailable` equal to `replicas` is rejected when the canary has fewer pods than stable"
 source: aws-containers/retail-store-sample-app, src/ui/chart/templates/deployment.yaml
 base: [auto-metrics]
 with:

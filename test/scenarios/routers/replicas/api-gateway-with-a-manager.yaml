@@ -1,4 +1,4 @@
-scenario: a gateway behind a LoadBalancer and a NodePort is released by its pods, and its init container is named
+scenario: "a gateway is promoted with `route: replicas`, with a warning that its init container keeps the old image"
 source: Kong/charts, charts/kong
 with:
   image: gate:3.10

@@ -1,4 +1,4 @@
-scenario: a backend without a route, which its database and cache let in by label, is released by its pods
+scenario: "a backend that its database and cache allow by label is promoted with `route: replicas`"
 source: 1056604657/publicis, k8s/base
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a proxy behind its own load balancer, whose pods count after 90 s, goes by pods
+scenario: "a proxy behind its own LoadBalancer with `minReadySeconds: 90` is promoted with `route: replicas`"
 source: https://github.com/helm/charts/issues/22752
 base: [deployment, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a canary of the number of pods, which the step does not name, is told how to name it
+scenario: a hand-made canary Deployment behind the same Service is rejected, and the error suggests `canary-deployment`
 source: https://oneuptime.com/blog/post/2026-02-09-canary-deployments-weighted-service-routing/view
 with:
   image: ghcr.io/acme/web:2

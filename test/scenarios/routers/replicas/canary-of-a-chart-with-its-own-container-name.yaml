@@ -1,4 +1,4 @@
-scenario: the canary that a chart makes is refused with what to call its only container
+scenario: a `canary-deployment` whose container is named differently from stable's is rejected, and the error gives the name
 source: gruntwork-io/helm-kubernetes-services (k8s-service), canary.enabled
 base: [deployment-own-registry]
 with:

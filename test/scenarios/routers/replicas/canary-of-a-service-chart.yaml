@@ -1,4 +1,4 @@
-scenario: the canary Deployment of a chart for any service, at zero, gets its share of the pods
+scenario: a chart's `canary-deployment` at zero replicas is scaled up to its share of the pods
 source: https://github.com/gruntwork-io/helm-kubernetes-services/pull/54
 with:
   image: ghcr.io/acme/web:2

@@ -1,4 +1,4 @@
-scenario: without any namespace, as on k3s, the Deployment is found in default
+scenario: with no namespace set anywhere, as on k3s, the Deployment is found in `default`
 source: AD1N1993/devops-backend, .github/workflows/deploy-k8s.yml
 with:
   image: backend=acme/backend:sha-4f2a9c1d7b3e5a60918273645546372819a0b1c2

@@ -1,4 +1,4 @@
-scenario: five pods go through 20, 50 and 80 % by their number, and the job ends there for a person
+scenario: "five pods with `route: replicas` step through 20%, 50% and 80%, and pause at `until: 80`"
 source: https://github.com/argoproj/argo-rollouts/issues/1068
 base: [deployment-own-registry, service, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: five pods of an overlay with a prefix and no route, with the weights of the README, are told which weights fit
+scenario: "the default weights are rejected for five pods with `route: replicas`, and the error suggests weights that fit"
 source: 13Dev-07/EmailV, k8s/production/kustomization.yaml
 with:
   image: ghcr.io/acme/web:2

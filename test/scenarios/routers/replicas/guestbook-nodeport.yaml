@@ -1,4 +1,4 @@
-scenario: a frontend behind a Service of type NodePort, with the labels of the quick start, by replicas
+scenario: "the guestbook frontend behind a NodePort Service is promoted with `route: replicas`"
 source: kubernetes.io, "Deploying PHP Guestbook application with Redis"
 with:
   image: php-redis=us-docker.pkg.dev/google-samples/containers/gke/gb-frontend:v6

@@ -1,4 +1,4 @@
-scenario: pods are the weight behind an Ingress of Traefik, beside a canary Service that nothing leads to
+scenario: "an app behind a Traefik Ingress, with an unused canary Service, is promoted with `route: replicas`"
 source: https://github.com/argoproj/argo-rollouts/issues/1760
 base: [deployment]
 with:

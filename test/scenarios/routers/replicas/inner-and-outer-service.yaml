@@ -1,4 +1,4 @@
-scenario: a base with an inner Service and a load balancer on the same pod goes by the number of pods
+scenario: "an app with a ClusterIP and a LoadBalancer Service is promoted with `route: replicas`"
 source: GoogleCloudPlatform/microservices-demo, kustomize/base/frontend.yaml
 base: [auto-metrics]
 with:

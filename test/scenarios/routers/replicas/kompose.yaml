@@ -1,4 +1,4 @@
-scenario: what kompose makes of a docker-compose.yml, by the number of pods
+scenario: "an app converted by kompose is promoted with `route: replicas`"
 source: https://github.com/kubernetes/kompose/issues/154
 with:
   image: ghcr.io/acme/web:2

@@ -1,4 +1,4 @@
-scenario: a canary that Azure/k8s-deploy left behind the Service
+scenario: a canary Deployment left behind the Service by Azure/k8s-deploy is rejected, and the error names it
 source: https://github.com/microsoft/azure-pipelines-tasks/issues/11954
 with:
   image: ghcr.io/acme/api:2

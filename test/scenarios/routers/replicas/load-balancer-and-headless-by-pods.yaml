@@ -1,4 +1,4 @@
-scenario: pods behind a load balancer of AWS that find each other before they are ready go by their number
+scenario: "pods behind an AWS load balancer, with a headless Service for peer discovery, are promoted with `route: replicas`"
 source: https://github.com/bitnami/charts/issues/30392
 base: [deployment, service]
 with:

@@ -1,4 +1,4 @@
-scenario: a gateway of the user behind a load balancer with two ports, and no router before it
+scenario: "a gateway behind a two-port LoadBalancer and no router is promoted with `route: replicas`"
 source: https://github.com/fluxcd/flagger/issues/1722
 base: [auto-metrics]
 with:

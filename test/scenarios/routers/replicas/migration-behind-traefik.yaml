@@ -1,4 +1,4 @@
-scenario: an app behind an Ingress of Traefik is released by its pods, and its migration is named
+scenario: "an app behind a Traefik Ingress is promoted with `route: replicas`, and the report names its migration container"
 source: ARCircle/Kojirer, k8s/overlays/prod/deployment-patch.yaml
 base: [deployment]
 with:

@@ -1,4 +1,4 @@
-scenario: a Deployment named as in the base is told the name with the prefix of the overlay
+scenario: a Deployment name without its Kustomize prefix is rejected, and the error suggests the prefixed name
 source: kubernetes-sigs/kustomize, examples/helloWorld/README.md
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a bad version is found in a canary Deployment of their own, one pod beside nine
+scenario: a bad version in a single-pod `canary-deployment` next to nine stable pods is rolled back
 source: https://github.com/argoproj/argo-rollouts/issues/583
 base: [auto-metrics]
 with:

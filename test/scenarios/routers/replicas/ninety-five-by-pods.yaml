@@ -1,4 +1,4 @@
-scenario: the plan for 70 and 95 % beside two pods says how many pods that takes
+scenario: "`command: plan` shows how many pods the weights 70 and 95 need with two stable pods"
 source: https://github.com/argoproj/argo-rollouts/issues/2281
 base: [deployment, service]
 with:

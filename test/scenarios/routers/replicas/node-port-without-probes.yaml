@@ -1,4 +1,4 @@
-scenario: a bad version of a Java app without probes, ports or a route goes back
+scenario: a bad version of a Java app without probes, ports or a route is rolled back
 source: 2024Simi/Simi-backend, k8s/base/deployment.yaml
 base: [auto-metrics]
 with:

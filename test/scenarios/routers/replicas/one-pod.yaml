@@ -1,4 +1,4 @@
-scenario: one pod, and pods as the weight
+scenario: "a 20% weight is rejected for a single pod with `route: replicas`, and the error suggests `weights: 50`"
 source: helm create, whose replicaCount is 1
 base: [deployment, service]
 with:

@@ -1,4 +1,4 @@
-scenario: a name server with one port for both UDP and TCP goes by the number of pods
+scenario: "a DNS server with one port number for UDP and TCP is promoted with `route: replicas`"
 source: coredns/helm, charts/coredns/templates/deployment.yaml
 with:
   image: registry.example/dns:2

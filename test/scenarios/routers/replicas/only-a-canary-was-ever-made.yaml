@@ -1,4 +1,4 @@
-scenario: an app of which k8s-deploy has only made the canary is refused with the Deployment that serves
+scenario: a missing Deployment is rejected when k8s-deploy created only its canary, and the error names that canary
 source: https://github.com/Azure/k8s-deploy/issues/40
 base: [auto-metrics]
 with:

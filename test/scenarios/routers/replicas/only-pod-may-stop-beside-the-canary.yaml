@@ -1,4 +1,4 @@
-scenario: the only pod may be missing during its update while a pod of the canary serves behind the same Service
+scenario: "a single pod with `maxUnavailable: 1` is promoted with a warning that the canary may serve alone"
 source: stefanprodan/podinfo and aws-containers/retail-store-sample-app (ui), default values
 base: [deployment-own-registry, service-unnamed-port]
 with:

@@ -1,4 +1,4 @@
-scenario: a canary Deployment with no label of its own is refused with the command that adds one
+scenario: a `canary-deployment` with the same labels as stable is rejected, and the error shows a patch that adds one
 source: kubernetes.io, "Canary deployments", with the selector of the first Deployment left as it was
 with:
   image: registry.example/guestbook:2

@@ -1,4 +1,4 @@
-scenario: a canary Deployment of the user's that selects by the same label as stable gets its share of the pods
+scenario: a `canary-deployment` with stable's selector and one extra pod label gets its share of the pods
 source: kubernetes.io, "Canary deployments", with the selector of the first Deployment left as it was
 with:
   image: registry.example/guestbook:2

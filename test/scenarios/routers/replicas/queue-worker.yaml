@@ -1,4 +1,4 @@
-scenario: a queue worker without a Service, made by kubectl create deployment
+scenario: "a queue worker without a Service is promoted with `route: replicas`"
 source: kubectl create deployment mailer --image=…
 with:
   image: ghcr.io/acme/mailer:2

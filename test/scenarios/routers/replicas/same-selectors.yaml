@@ -1,4 +1,4 @@
-scenario: a Service and a Deployment that select by the same labels go by replicas
+scenario: "a Deployment with the same selector as its Service is promoted with `route: replicas`"
 source: kubectl create deployment, then kubectl expose
 with:
   image: registry.example/vote:2

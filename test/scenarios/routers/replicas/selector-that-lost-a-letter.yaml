@@ -1,4 +1,4 @@
-scenario: a Service whose selector lacks a letter is named, though the release is by pods
+scenario: "a Service with a typo in its selector gets a warning, even with `route: replicas`"
 source: spring-projects/spring-petclinic, k8s/petclinic.yml
 with:
   image: ghcr.io/acme/petclinic:2

@@ -1,4 +1,4 @@
-scenario: a Service that also calls pods which are not ready goes by the number of pods, and is warned of
+scenario: "a Service with `publishNotReadyAddresses` is promoted with `route: replicas` and gets a warning"
 source: https://github.com/OffchainLabs/community-helm-charts/pull/41
 base: [deployment, service]
 with:

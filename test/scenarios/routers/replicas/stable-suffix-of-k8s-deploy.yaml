@@ -1,4 +1,4 @@
-scenario: a Deployment that k8s-deploy has named -stable, behind the Service of the app and one of its own, is released
+scenario: a Deployment with k8s-deploy's `-stable` suffix, behind both the app's Service and its own, is promoted
 source: Azure/k8s-deploy, src/strategyHelpers/canary/canaryHelper.ts
 base: [auto-metrics]
 with:

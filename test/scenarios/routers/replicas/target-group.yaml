@@ -1,4 +1,4 @@
-scenario: a Service behind a target group of AWS that somebody else made, by the number of pods
+scenario: "a Service with an AWS TargetGroupBinding is promoted with `route: replicas`"
 source: https://github.com/aws/containers-roadmap/issues/1350
 base: [deployment, service]
 with:

@@ -1,4 +1,4 @@
-scenario: a tracer of one pod that declares no port, behind two Services, goes by pods
+scenario: "a single-pod tracer with no declared ports, behind two Services, is promoted with `route: replicas`"
 source: https://github.com/istio/istio/blob/HEAD/samples/addons/extras/zipkin.yaml
 with:
   image: openzipkin/zipkin-slim:2.24.0

@@ -1,4 +1,4 @@
-scenario: a Deployment that still selects by the track of another tool, by the number of pods
+scenario: "a Deployment that still selects by Harness's track label is promoted with `route: replicas`"
 source: https://github.com/harness/developer-hub/pull/809
 base: [deployment, service]
 with:

@@ -1,4 +1,4 @@
-scenario: an app behind a tunnel that calls its Service, by the number of pods
+scenario: "an app behind a Cloudflare tunnel is promoted with `route: replicas`"
 source: https://github.com/cloudflare/argo-tunnel-examples/pull/4
 base: [deployment, service]
 with:

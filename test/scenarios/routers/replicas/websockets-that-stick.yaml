@@ -1,4 +1,4 @@
-scenario: a Service that keeps each client on a pod, for websockets, by the number of pods
+scenario: "a Service with `sessionAffinity: ClientIP` is promoted with `route: replicas`, and the affinity is reported"
 source: Socket.IO on several pods, with sessionAffinity
 base: [deployment]
 with:

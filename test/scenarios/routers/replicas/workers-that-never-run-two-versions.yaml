@@ -1,4 +1,4 @@
-scenario: workers that stop all pods before a new one starts are refused
+scenario: "workers with `maxUnavailable: 100%`, which stops all pods before a new one starts, are rejected"
 source: https://github.com/argoproj/argo-rollouts/issues/2239
 base: [deployment]
 with:

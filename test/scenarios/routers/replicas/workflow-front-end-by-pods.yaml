@@ -1,4 +1,4 @@
-scenario: the front end of a workflow engine, with a headless Service that calls unready pods, is released by pods
+scenario: "a frontend with a headless Service that publishes unready pods is promoted with `route: replicas`"
 source: temporalio/helm-charts, charts/temporal/templates/server-service.yaml
 with:
   image: temporalio/server:1.28.0

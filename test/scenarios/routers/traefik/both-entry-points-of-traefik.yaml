@@ -1,4 +1,4 @@
-scenario: an IngressRoute for each entry point, of which none is named, are refused with the lines for both
+scenario: one IngressRoute per entry point is rejected as ambiguous without `route`, and the error lists both
 source: https://github.com/traefik/traefik/issues/7223
 base: [deployment, service]
 ends: rejected ambiguous-route

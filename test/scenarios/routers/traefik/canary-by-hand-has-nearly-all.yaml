@@ -1,4 +1,4 @@
-scenario: an IngressRoute whose canary was made by hand and has nearly all requests is refused with what ends that release
+scenario: an IngressRoute that already sends 99% to a hand-made canary is rejected, and the error shows that weight
 source: https://github.com/traefik/traefik/pull/4960
 base: [deployment, service]
 ends: rejected object-exists

@@ -1,4 +1,4 @@
-scenario: an IngressRoute with a negative priority and a chain of middlewares that asks for a password
+scenario: a release through an IngressRoute with a negative priority and a basic auth middleware chain is promoted
 source: https://github.com/traefik/traefik/issues/5280
 with:
   image: registry.example/meow:2

@@ -1,4 +1,4 @@
-scenario: a TraefikService that shares with a checked ExternalName is split in the rest
+scenario: a TraefikService shared with a health-checked ExternalName Service is split within stable's share
 source: https://github.com/traefik/traefik/issues/11622
 base: [deployment, service]
 ends: promoted completed

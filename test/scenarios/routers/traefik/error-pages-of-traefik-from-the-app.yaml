@@ -1,4 +1,4 @@
-scenario: an IngressRoute whose error pages come from the same Service over TLS is released
+scenario: a release through an IngressRoute whose error pages come from the same Service over TLS is promoted
 source: https://github.com/traefik/traefik/issues/13042
 base: [deployment-own-registry, service]
 ends: promoted completed

@@ -1,4 +1,4 @@
-scenario: two IngressRoutes to a gRPC server, with and without TLS, are named as a list with dashes
+scenario: two IngressRoutes to a gRPC server, with and without TLS, are accepted as a YAML list in `route`
 source: https://github.com/traefik/traefik/issues/7552
 base: [deployment-own-registry, service]
 with:

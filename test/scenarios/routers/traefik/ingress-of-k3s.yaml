@@ -1,4 +1,4 @@
-scenario: an Ingress without a class, which Traefik serves on k3s, is refused with what works there
+scenario: "a classless Ingress served by Traefik on k3s is rejected, and the error suggests an IngressRoute or `route: replicas`"
 source: k3s, which comes with Traefik
 base: [deployment, service]
 users: service/web

@@ -1,4 +1,4 @@
-scenario: an IngressRoute beside the route that was always found makes nothing ambiguous
+scenario: route discovery prefers an HTTPRoute to an IngressRoute, which gets a warning that it bypasses the split
 source: Traefik with its Gateway API provider, and an IngressRoute for the office
 base: [deployment, service, httproute]
 users: httproute/web

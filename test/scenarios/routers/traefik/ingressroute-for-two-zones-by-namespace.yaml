@@ -1,4 +1,4 @@
-scenario: an IngressRoute with Services of one name in two namespaces, without weights, is released
+scenario: a release through an IngressRoute with unweighted same-named Services in two namespaces is promoted
 source: https://github.com/traefik/traefik/issues/10495
 with:
   image: ghcr.io/acme/web:2

@@ -1,4 +1,4 @@
-scenario: an IngressRoute that lies beside Traefik is refused with a word on namespaces
+scenario: an IngressRoute in Traefik's own namespace is rejected, with a hint about namespaces
 source: https://github.com/traefik/traefik/issues/5748
 with:
   image: ghcr.io/acme/web:2

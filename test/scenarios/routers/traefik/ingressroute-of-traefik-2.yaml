@@ -1,4 +1,4 @@
-scenario: an IngressRoute in the API group that Traefik 3 has dropped is refused with both groups
+scenario: an IngressRoute in the API group that Traefik 3 removed is rejected, and the error names the old and new groups
 source: https://github.com/traefik/traefik/issues/7223
 base: [deployment, service]
 with:

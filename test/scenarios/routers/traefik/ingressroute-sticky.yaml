@@ -1,4 +1,4 @@
-scenario: an IngressRoute that holds users on a pod is refused with what holds them on a version
+scenario: an IngressRoute with a per-pod sticky cookie is rejected, and the error suggests `weighted.sticky.cookie`
 source: the Sticky sessions page of Traefik's documentation
 base: [deployment, service]
 with:

@@ -1,4 +1,4 @@
-scenario: a TraefikService is found behind the IngressRoute that leads to it, and beside one that does not
+scenario: route discovery finds a TraefikService behind its IngressRoute, and warns about an IngressRoute that bypasses it
 source: a workflow without `route`, written when IngressRoutes were not split
 base: [deployment, service]
 ends: promoted completed

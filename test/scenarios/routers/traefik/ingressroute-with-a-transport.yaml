@@ -1,4 +1,4 @@
-scenario: an IngressRoute that speaks TLS with the pods by a transport, and checks their health
+scenario: a release through an IngressRoute with a TLS `serversTransport` and health checks is promoted
 source: https://github.com/traefik/traefik/issues/7693
 base: [deployment, service]
 ends: promoted completed

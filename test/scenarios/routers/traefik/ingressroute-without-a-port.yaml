@@ -1,4 +1,4 @@
-scenario: an IngressRoute that names no port of its Service is released through
+scenario: a release through an IngressRoute that omits the Service port is promoted
 source: https://github.com/traefik/traefik/issues/8341
 with:
   image: ghcr.io/acme/media-organizr:2

@@ -1,4 +1,4 @@
-scenario: an IngressRoute straight to the Service is found and split
+scenario: an IngressRoute that points directly to the Service is discovered and split
 source: k3s, whose Traefik has its own kinds
 base: [deployment, service]
 ends: promoted completed

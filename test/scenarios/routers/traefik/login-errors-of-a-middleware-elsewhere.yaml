@@ -1,4 +1,4 @@
-scenario: an IngressRoute with middlewares of another namespace and a named port is released
+scenario: a release through an IngressRoute with middlewares from another namespace and a named port is promoted
 source: https://github.com/traefik/traefik/issues/11517
 base: [deployment, service-numeric-target]
 ends: promoted completed

@@ -1,4 +1,4 @@
-scenario: an IngressRoute keeps a maintenance page of another namespace at weight 0 beside the app at 10
+scenario: a release through an IngressRoute with another namespace's maintenance page at weight 0 is promoted
 source: https://github.com/traefik/traefik/issues/6127
 base: [deployment-own-registry, service-numeric-target]
 with:

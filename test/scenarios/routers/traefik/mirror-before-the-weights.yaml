@@ -1,4 +1,4 @@
-scenario: a weighted TraefikService is found behind one that mirrors its requests
+scenario: route discovery finds a weighted TraefikService behind a mirroring one
 source: https://github.com/traefik/traefik/issues/5242
 base: [deployment, service]
 ends: promoted completed

@@ -1,4 +1,4 @@
-scenario: an IngressRoute that calls the address of the Service is released
+scenario: a release through an IngressRoute with `nativeLB` is promoted
 source: https://github.com/traefik/traefik/issues/10332
 base: [deployment, service-numeric-target]
 ends: promoted completed

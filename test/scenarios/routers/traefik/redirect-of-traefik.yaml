@@ -1,4 +1,4 @@
-scenario: an IngressRoute for HTTPS, beside one that only sends callers there
+scenario: a release through an HTTPS IngressRoute is promoted when a second IngressRoute only redirects to it
 source: https://github.com/traefik/traefik/issues/7223
 base: [deployment, service]
 with:

@@ -1,4 +1,4 @@
-scenario: an IngressRoute that strips a prefix, and sends one ring of users to another Deployment
+scenario: a release through an IngressRoute that strips a prefix and sends some users elsewhere by header is promoted
 source: https://github.com/microsoft/bedrock/issues/823
 base: [deployment, service]
 ends: promoted completed

@@ -1,4 +1,4 @@
-scenario: an IngressRoute that splits between Services of one name in two namespaces
+scenario: a release through an IngressRoute with weighted same-named Services in two namespaces is promoted
 source: https://github.com/traefik/traefik/issues/7223
 base: [deployment, service]
 ends: promoted completed

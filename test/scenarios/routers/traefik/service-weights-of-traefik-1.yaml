@@ -1,4 +1,4 @@
-scenario: an Ingress with the weights of Traefik 1 in an annotation is refused with what splits there
+scenario: an Ingress with Traefik 1's `service-weights` annotation is rejected, and the error suggests an IngressRoute
 source: https://github.com/traefik/traefik/issues/4494
 base: [deployment, service]
 ends: rejected route-not-found

@@ -1,4 +1,4 @@
-scenario: a Service with labels of a policy and the version, that have to be on the new one too
+scenario: a Service with a version label and a capitalised cost centre label is promoted through an IngressRoute
 source: https://github.com/fluxcd/flagger/issues/1404
 base: [deployment, service]
 ends: promoted completed

@@ -1,4 +1,4 @@
-scenario: node ports of an IngressRouteTCP are told of, as those of an IngressRoute
+scenario: an IngressRouteTCP with `nodePortLB` is rejected, as an IngressRoute would be
 source: traefik/traefik, pkg/provider/kubernetes/crd/fixtures/tcp/with_node_port_service_lb.yml
 base: [deployment-own-registry]
 ends: rejected route-unsupported

@@ -1,4 +1,4 @@
-scenario: an IngressRoute that splits three to one between two apps, of which the larger is released
+scenario: the app with the larger share of an IngressRoute that splits 3:1 between two apps is promoted
 source: https://github.com/cnych/qikqiak.com/issues/133
 base: [deployment, service]
 ends: promoted completed

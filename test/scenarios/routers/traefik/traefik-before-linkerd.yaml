@@ -1,4 +1,4 @@
-scenario: an IngressRoute whose middleware tells Linkerd the Service, so that weights do not count, is told of it
+scenario: an IngressRoute middleware that sets Linkerd's `l5d-dst-override`, which overrides the weights, is reported
 source: https://github.com/fluxcd/flagger/issues/826
 base: [deployment, service]
 with:

@@ -1,4 +1,4 @@
-scenario: an Ingress of class nginx, which Traefik reads since the other is retired
+scenario: a release through an Ingress of class `nginx` that Traefik serves is promoted
 source: https://github.com/traefik/traefik/pull/12739
 base: [deployment, service]
 users: ingress/web

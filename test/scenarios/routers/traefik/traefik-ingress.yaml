@@ -1,4 +1,4 @@
-scenario: an Ingress of class traefik is refused with what works there
+scenario: "an Ingress of class `traefik` is rejected, and the error suggests an IngressRoute or `route: replicas`"
 source: k3s, which comes with Traefik
 with:
   image: registry.example/blog:2

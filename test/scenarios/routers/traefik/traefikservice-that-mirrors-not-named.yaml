@@ -1,4 +1,4 @@
-scenario: a TraefikService that mirrors is told as such at once, when no route is named
+scenario: route discovery rejects a TraefikService that only mirrors, and the error names `spec.mirroring`
 source: traefik/traefik, pkg/provider/kubernetes/crd/fixtures/with_mirroring.yml
 base: [deployment-own-registry, service-unnamed-port]
 ends: rejected route-not-found

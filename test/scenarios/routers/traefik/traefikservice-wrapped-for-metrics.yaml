@@ -1,4 +1,4 @@
-scenario: a Service that is wrapped in a TraefikService of its own, inside the weighted one, is found there
+scenario: route discovery finds the Service in a TraefikService that is nested inside another weighted one
 source: https://github.com/traefik/traefik/issues/8661
 base: [deployment-own-registry, service-numeric-target]
 ends: promoted completed

@@ -1,4 +1,4 @@
-scenario: a TraefikService with a cookie for the version and one for the pod is found behind its IngressRoute
+scenario: route discovery finds a TraefikService with sticky cookies for both the version and the pod
 source: https://github.com/traefik/traefik/issues/7767
 base: [deployment-own-registry, service]
 ends: promoted completed

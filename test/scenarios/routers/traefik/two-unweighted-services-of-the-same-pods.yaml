@@ -1,4 +1,4 @@
-scenario: a TraefikService that shares alike between two Services of the same pods says that one is not split
+scenario: a TraefikService with two unweighted Services for the same pods gets a warning that one of them is not split
 source: https://github.com/argoproj/argo-rollouts/issues/2051
 base: [deployment]
 with:

@@ -1,4 +1,4 @@
-scenario: three autoscaled pods of Spring that need a minute to get ready are released by their number
+scenario: "three autoscaled Spring pods that take a minute to become ready are promoted with `route: replicas`"
 source: API-Bridge/BE-SystemManagementService, k8s/overlays/production/deployment-patch.yaml
 base: [deployment, service, auto-metrics]
 with:

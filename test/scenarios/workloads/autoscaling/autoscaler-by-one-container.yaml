@@ -1,4 +1,4 @@
-scenario: an autoscaler that counts the CPU of one container and the memory of the pod, and shrinks slowly
+scenario: a Deployment with an HPA on one container's CPU and the pod's memory, with slow scale-down, is promoted
 source: https://github.com/kedacore/keda/issues/1378
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web

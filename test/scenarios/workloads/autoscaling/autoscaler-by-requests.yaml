@@ -1,4 +1,4 @@
-scenario: an autoscaler that counts the requests of each pod
+scenario: a Deployment with an HPA on requests per pod is promoted without a warning about it
 source: prometheus-adapter, an autoscaler by requests a second
 base: [deployment, service, httproute]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: an autoscaler by a latency of the Service is held, and the release goes on
+scenario: a Deployment with an HPA on the Service's latency is promoted
 source: https://github.com/argoproj/argo-rollouts/issues/33
 base: [deployment, service-numeric-target, auto-metrics]
 users: virtualservice/web

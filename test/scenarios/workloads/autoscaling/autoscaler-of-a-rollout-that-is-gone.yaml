@@ -1,4 +1,4 @@
-scenario: an autoscaler that still points to the Rollout that the Deployment has replaced
+scenario: an HPA that still targets the Argo Rollout that the Deployment replaced does not block the release
 source: https://github.com/argoproj/argo-rollouts/issues/4110
 base: [deployment, service, httproute]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: a canary Deployment of their own with its own autoscaler is refused, and that is named
+scenario: a `canary-deployment` with its own HPA is rejected, and the error names it
 source: https://github.com/fluxcd/flagger/issues/851
 base: [deployment]
 with:

@@ -1,4 +1,4 @@
-scenario: an autoscaler whose minimum is its maximum
+scenario: a Deployment with an HPA whose `minReplicas` equals `maxReplicas` is promoted
 source: https://github.com/fluxcd/flagger/issues/1209
 base: [deployment, service, httproute]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: an autoscaled model server whose pods share a cache on one disk is refused, with the way on
+scenario: an autoscaled model server whose pods share a ReadWriteOnce cache volume is rejected
 source: AEndrix03/openai-embeddings-adapter-hf, k8s/base/deployment.yaml
 with:
   image: ghcr.io/acme/web:cpu-2

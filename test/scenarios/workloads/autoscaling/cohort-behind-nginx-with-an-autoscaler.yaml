@@ -1,4 +1,4 @@
-scenario: users with a header in capitals have the new version first, behind ingress-nginx and beside an autoscaler
+scenario: an autoscaled app behind ingress-nginx is promoted with `match` on a capitalised header
 source: https://github.com/fluxcd/flagger/issues/690
 base: [deployment, service, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a version that never starts goes back beside an autoscaler without metrics
+scenario: a crashing version is rolled back when the Deployment has an HPA without metrics
 source: kafbat/helm-charts, charts/kafka-ui
 with:
   image: ghcr.io/acme/web:2-crash

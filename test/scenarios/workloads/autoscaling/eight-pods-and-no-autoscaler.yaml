@@ -1,4 +1,4 @@
-scenario: eight pods without an autoscaler give half of their users to a canary that is large enough
+scenario: with eight stable pods and no autoscaler, the canary is scaled to four pods for a 50% weight
 source: https://github.com/fluxcd/flagger/issues/360
 base: [deployment, service, httproute, auto-metrics]
 with:

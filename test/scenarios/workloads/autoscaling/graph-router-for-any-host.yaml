@@ -1,4 +1,4 @@
-scenario: a chart with a VirtualService for every host, and an autoscaler up to a hundred, is released
+scenario: a chart with a VirtualService for all hosts and an HPA of up to 100 pods is promoted
 source: apollographql/router, helm/chart/router
 base: [auto-metrics]
 with:

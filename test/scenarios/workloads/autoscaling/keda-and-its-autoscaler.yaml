@@ -1,4 +1,4 @@
-scenario: a ScaledObject, and the autoscaler that KEDA makes of it
+scenario: a Deployment with a KEDA ScaledObject and the HPA that KEDA created for it is promoted
 source: https://github.com/fluxcd/flagger/issues/1118
 base: [deployment, service, auto-metrics]
 users: httproute/web

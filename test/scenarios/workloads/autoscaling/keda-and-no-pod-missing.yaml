@@ -1,4 +1,4 @@
-scenario: twelve pods of KEDA, of which none may be missing during an update
+scenario: "twelve pods scaled by KEDA, with `maxUnavailable: 0`, are promoted"
 source: https://github.com/kedacore/keda/issues/2720
 base: [deployment, service, ingress]
 users: ingress/web

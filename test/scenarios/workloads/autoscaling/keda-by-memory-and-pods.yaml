@@ -1,4 +1,4 @@
-scenario: an app that KEDA scales by its memory goes by the number of pods
+scenario: "an app that KEDA scales on memory is promoted with `route: replicas`"
 source: https://github.com/kedacore/keda/issues/6058
 base: [deployment, service]
 with:

@@ -1,4 +1,4 @@
-scenario: a ScaledObject that its owner has paused at the size that runs
+scenario: a Deployment whose ScaledObject is paused at the current replica count is promoted
 source: https://github.com/fluxcd/flagger/issues/1934
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: a worker that KEDA has scaled to zero says who scaled it
+scenario: a worker that KEDA has scaled to zero is rejected, and the error names the ScaledObject
 source: https://github.com/fluxcd/flagger/issues/1869
 base: [deployment]
 with:

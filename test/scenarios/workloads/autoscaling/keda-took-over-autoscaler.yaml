@@ -1,4 +1,4 @@
-scenario: a ScaledObject that has taken over an older autoscaler under its old name
+scenario: a Deployment whose ScaledObject has taken over an existing HPA under its old name is promoted
 source: https://github.com/fluxcd/flagger/issues/1646
 base: [deployment-own-registry, service, auto-metrics]
 users: virtualservice/web

@@ -1,4 +1,4 @@
-scenario: kubectl autoscale, and pods as the weight
+scenario: "a Deployment with an HPA from `kubectl autoscale` is promoted with `route: replicas`"
 source: kubernetes.io, HorizontalPodAutoscaler Walkthrough
 base: [deployment, service]
 with:

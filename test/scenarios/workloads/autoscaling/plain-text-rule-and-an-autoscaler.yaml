@@ -1,4 +1,4 @@
-scenario: a rule that turns TLS off, an autoscaler and a deadline of a minute go with a release at the gateway
+scenario: an autoscaled app with TLS disabled by a DestinationRule is promoted, and its short progress deadline is reported
 source: https://github.com/fluxcd/flagger/issues/666
 base: [deployment, service, auto-metrics]
 users: virtualservice/web

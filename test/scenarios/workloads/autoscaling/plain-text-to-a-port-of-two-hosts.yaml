@@ -1,4 +1,4 @@
-scenario: a bad version is found behind a gateway whose rule turns TLS off, with a second port and an autoscaler
+scenario: a bad version of an autoscaled two-port app is rolled back when its DestinationRule disables TLS
 source: https://github.com/fluxcd/flagger/issues/191
 base: [deployment, service, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: the sample app of Flagger's tutorials, with its autoscaler, three ports and its deadline
+scenario: Flagger's podinfo sample, with its HPA, three ports and progress deadline, is promoted
 source: https://github.com/fluxcd/flagger/issues/1526
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a VerticalPodAutoscaler that only recommends is nothing to warn of
+scenario: "a VerticalPodAutoscaler with `updateMode: Off` gets no warning"
 source: https://github.com/FairwindsOps/goldilocks/issues/655
 base: [deployment, service, httproute]
 ends: promoted completed

@@ -1,4 +1,4 @@
-scenario: pods are the weight behind a Service and a headless one of the same labels, with a budget and an autoscaler
+scenario: "an autoscaled app with a second, headless Service is promoted with `route: replicas`, with a warning about scaling"
 source: helm create with autoscaling.enabled, and a headless Service for peers
 with:
   image: registry.example/peer:2

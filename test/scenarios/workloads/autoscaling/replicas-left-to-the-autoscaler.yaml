@@ -1,4 +1,4 @@
-scenario: a Deployment without a number of pods, which its autoscaler keeps at the maximum
+scenario: a Deployment without `replicas`, which its HPA holds at the maximum, is promoted
 source: https://github.com/argoproj/argo-rollouts/issues/2857
 base: [auto-metrics]
 with:

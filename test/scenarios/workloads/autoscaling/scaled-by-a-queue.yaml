@@ -1,4 +1,4 @@
-scenario: an autoscaler that counts a queue outside of the cluster sees the load of both versions, which the plan says
+scenario: a Deployment with an HPA on an external queue metric, which counts the load of both versions, is promoted
 source: https://github.com/kubernetes-sigs/prometheus-adapter/issues/232
 base: [deployment, service, httproute]
 users: httproute/web

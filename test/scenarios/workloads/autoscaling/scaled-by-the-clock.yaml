@@ -1,4 +1,4 @@
-scenario: an app that KEDA scales up for office hours, and to zero at night, is released by day
+scenario: an app with a KEDA cron trigger that scales to zero at night is promoted while it has pods
 source: https://github.com/kedacore/keda/issues/6709
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web

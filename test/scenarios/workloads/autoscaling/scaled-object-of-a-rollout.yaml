@@ -1,4 +1,4 @@
-scenario: a ScaledObject that scales a Rollout of the same name is not that of the Deployment
+scenario: a ScaledObject that targets an Argo Rollout with the Deployment's name is ignored
 source: https://github.com/kedacore/keda/issues/4344
 base: [deployment, service, httproute]
 ends: promoted completed

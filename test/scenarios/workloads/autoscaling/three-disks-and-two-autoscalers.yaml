@@ -1,4 +1,4 @@
-scenario: an app on three disks of one node each is refused with all three
+scenario: an app with three ReadWriteOnce volumes is rejected, and the errors name all three
 source: 0Smallcat0/ai_trading, k8s/base
 with:
   image: ghcr.io/acme/web:2

@@ -1,4 +1,4 @@
-scenario: a bad version of a chart with a budget, an autoscaler and a late probe goes back
+scenario: a bad version of a chart with a PodDisruptionBudget, an HPA and a delayed probe is rolled back
 source: Unleash/helm-charts, charts/unleash
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a VerticalPodAutoscaler that restarts pods is warned of
+scenario: "a VerticalPodAutoscaler with `updateMode: Auto` gets a warning"
 source: kubernetes/autoscaler, the example of the VerticalPodAutoscaler
 base: [deployment, service, httproute]
 users: httproute/web

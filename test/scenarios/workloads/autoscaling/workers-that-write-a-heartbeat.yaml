@@ -1,4 +1,4 @@
-scenario: a queue worker with a probe and an autoscaler of KEDA, by the number of pods
+scenario: "a queue worker scaled by KEDA is promoted with `route: replicas`, with a warning that scaling is frozen"
 source: https://github.com/fluxcd/flagger/issues/1368
 with:
   image: ghcr.io/acme/web:2

@@ -1,4 +1,4 @@
-scenario: an app that the operator of OpenTelemetry instruments, and that reads its name from its own label
+scenario: an app instrumented by the OpenTelemetry Operator, which reads its service name from a pod label, is promoted
 source: https://github.com/open-telemetry/opentelemetry-operator/issues/3230
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: a version that fails half of its requests goes back, and the report leads on
+scenario: a version that fails half of its requests is rolled back, and the report says what to do next
 source: docs/concepts/canary-analysis.md
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

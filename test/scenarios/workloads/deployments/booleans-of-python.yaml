@@ -1,4 +1,4 @@
-scenario: a boolean that a script of Python printed is one
+scenario: "`False`, as Python prints it, is accepted as a boolean input"
 source: https://github.com/actions/runner/issues/1483, with str(False) of a script before
 base: [deployment, service, httproute]
 with:

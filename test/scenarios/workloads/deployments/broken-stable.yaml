@@ -1,4 +1,4 @@
-scenario: the version that repairs a stable that never starts is refused with how to give it to all
+scenario: a release over a crashing stable is rejected, and the error suggests `kubectl set image` for the fix
 source: https://github.com/fluxcd/flagger/issues/639
 base: [deployment, service, httproute]
 ends: rejected stable-not-healthy

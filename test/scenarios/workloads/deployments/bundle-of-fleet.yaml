@@ -1,4 +1,4 @@
-scenario: a Deployment that Rancher's Fleet has made from a chart
+scenario: a Deployment that Rancher Fleet installed from a chart is promoted, with a warning about `helm upgrade`
 source: Rancher, a chart by Continuous Delivery
 base: [deployment, service]
 users: ingress/web

@@ -1,4 +1,4 @@
-scenario: a name for the canary that the action should make is told that it makes one by itself
+scenario: a `canary-deployment` that does not exist is rejected, with a hint that the action creates its own canary
 source: docs/reference/inputs.md, read in a hurry
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a Deployment that selects by helm.sh/chart is released
+scenario: a Deployment that selects by `helm.sh/chart` is promoted
 source: charts made before Helm 3
 base: [deployment-own-registry, service-unnamed-port, httproute]
 users: httproute/web

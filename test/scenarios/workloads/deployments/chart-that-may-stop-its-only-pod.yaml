@@ -1,4 +1,4 @@
-scenario: a chart that lets its only pod be missing during updates is refused with what to change
+scenario: "a single pod with `maxUnavailable: 1` is rejected, and the error suggests a patch or `allow: maxUnavailable`"
 source: https://github.com/gravitee-io/helm-charts/pull/298
 base: [deployment, service, httproute]
 users: httproute/web

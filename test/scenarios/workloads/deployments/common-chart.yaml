@@ -1,4 +1,4 @@
-scenario: a Deployment of a chart for any app, which tells its parts by a controller label
+scenario: a Deployment from a generic app chart that selects by a controller label is promoted
 source: https://github.com/bjw-s-labs/helm-charts/issues/154
 with:
   image: ghcr.io/acme/web:2

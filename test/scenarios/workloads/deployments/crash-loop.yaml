@@ -1,4 +1,4 @@
-scenario: a version that crashes is said at once
+scenario: a crashing version gets an immediate warning with its exit code, and is rolled back
 source: https://kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle/#container-restarts
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a chart that was told to make a DaemonSet is refused with that kind
+scenario: a DaemonSet with the name in `deployment` is rejected, and the error names its kind
 source: https://github.com/traefik/traefik-helm-chart/issues/645
 with:
   image: ghcr.io/acme/web:2

@@ -1,4 +1,4 @@
-scenario: an app with the database of its own chart, a StatefulSet with the same instance
+scenario: an app is promoted when its chart's database StatefulSet has the same instance label
 source: helm create, with Bitnami's PostgreSQL as a dependency
 with:
   image: ghcr.io/acme/web:2

@@ -1,4 +1,4 @@
-scenario: a Deployment is named as for kubectl rollout status
+scenario: "`deployment: deployment/web`, as in `kubectl rollout status`, is accepted"
 source: kubectl rollout status deployment/web
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a Deployment named by the capitals of the repository is found by the name that Kubernetes takes
+scenario: a `deployment` with capitals is lowercased
 source: https://github.com/docker/build-push-action/blob/master/TROUBLESHOOTING.md
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a Deployment that was scaled down for the night says by whom
+scenario: a Deployment that kube-downscaler has scaled to zero is rejected, and the error names the downscaler
 source: https://github.com/hjacobs/kube-downscaler/issues/87
 base: [deployment, service, httproute]
 ends: rejected stable-not-healthy

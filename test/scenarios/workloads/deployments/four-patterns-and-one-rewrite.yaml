@@ -1,4 +1,4 @@
-scenario: a bad version behind four patterns that share a rewrite is rolled back
+scenario: a bad version is rolled back behind an Ingress with four regex paths that share a rewrite
 source: https://github.com/kubernetes/ingress-nginx/issues/5689
 base: [deployment, auto-metrics]
 with:

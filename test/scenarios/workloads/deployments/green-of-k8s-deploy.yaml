@@ -1,4 +1,4 @@
-scenario: a Deployment that Azure/k8s-deploy has left in its other colour is named
+scenario: a missing Deployment is rejected when k8s-deploy left only its green copy, and the error names that copy
 source: https://github.com/Azure/k8s-deploy/issues/62
 with:
   image: ghcr.io/acme/web:2

@@ -1,4 +1,4 @@
-scenario: a Job's pod with the labels of the app that can get no traffic is no obstacle
+scenario: a Job's pod that has the app's labels but cannot receive traffic does not block the release
 source: Helm charts that give one set of labels to all
 with:
   image: registry.example/app:2

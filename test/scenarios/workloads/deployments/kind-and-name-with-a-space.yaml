@@ -1,4 +1,4 @@
-scenario: a Deployment that is named with its kind and a space, as for kubectl, is released
+scenario: "`deployment: deploy web`, with a space as in kubectl, is accepted"
 source: a public workflow with actions-hub/kubectl and `set image deploy NAME`
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a Deployment that a tool for chaos finds by its labels
+scenario: a Deployment with kube-monkey labels is promoted
 source: https://github.com/fluxcd/flagger/issues/329
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: latest is unchanged only after its digest was compared
+scenario: releasing `latest` again ends as unchanged only after its digest is compared
 source: docker push app:latest, then the same workflow again
 with:
   image: registry.example/app:latest

@@ -1,4 +1,4 @@
-scenario: pods that take five minutes to end, for uploads that still run
+scenario: pods with a five-minute termination grace period are promoted
 source: kubernetes.io, terminationGracePeriodSeconds for long requests
 base: [deployment, service, httproute]
 users: httproute/web

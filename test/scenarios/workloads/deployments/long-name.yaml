@@ -1,4 +1,4 @@
-scenario: names so long that nothing can be added to them
+scenario: a Deployment whose name is too long for a `-canary` suffix is promoted
 source: https://github.com/fluxcd/flagger/issues/790
 base: [auto-metrics]
 with:

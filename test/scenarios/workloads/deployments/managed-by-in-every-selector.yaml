@@ -1,4 +1,4 @@
-scenario: a bad version goes back where kustomize wrote managed-by into every selector
+scenario: a bad version is rolled back when Kustomize has added `managed-by` to every selector
 source: AdhamAfis/curiopay-api, k8s/base/kustomization.yaml
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a namespace with the capitals of a branch or an environment is found by the name that Kubernetes takes
+scenario: a `namespace` with capitals is lowercased
 source: https://github.com/FairwindsOps/rok8s-scripts/issues/347
 base: [deployment, service, httproute]
 with:

@@ -1,4 +1,4 @@
-scenario: a namespace without a Deployment says so, and suggests nothing
+scenario: a namespace without any Deployment is rejected, and the error suggests no other name
 source: https://kubernetes.io/docs/reference/kubectl/quick-reference/
 with:
   image: registry.example/web:2

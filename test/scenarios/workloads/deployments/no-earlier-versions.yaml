@@ -1,4 +1,4 @@
-scenario: a Deployment that keeps no earlier version is warned of what it cannot do
+scenario: "`revisionHistoryLimit: 0` gets a warning that `command: rollback` will not work"
 source: kubernetes.io, clean up policy of a Deployment
 base: [deployment, service, httproute]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: an optional Secret that nobody has made
+scenario: a missing optional Secret or ConfigMap is not reported, and the release is promoted
 source: https://github.com/fluxcd/flagger/issues/1867
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web

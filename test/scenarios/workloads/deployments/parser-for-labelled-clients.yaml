@@ -1,4 +1,4 @@
-scenario: the first run, a plan, passes for a chart that lets in only pods with a label
+scenario: "`command: plan` accepts a chart whose NetworkPolicy allows only labelled client pods"
 source: apache/tika-helm, templates
 base: [auto-metrics]
 with:

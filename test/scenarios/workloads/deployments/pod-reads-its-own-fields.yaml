@@ -1,4 +1,4 @@
-scenario: pods that read their name, their limits and their labels through the downward API
+scenario: pods that read their name, limits and labels through the downward API are promoted
 source: https://github.com/argoproj/argo-rollouts/issues/3065
 base: [deployment, service, ingress, auto-metrics]
 users: ingress/web

@@ -1,4 +1,4 @@
-scenario: a VMPodScrape of VictoriaMetrics that selects by the app's label scrapes the new pods too
+scenario: a VictoriaMetrics VMPodScrape that selects by the app label also scrapes the canary pods
 source: https://github.com/VictoriaMetrics/VictoriaMetrics/issues/982
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: pods that count only after they were ready for half a minute
+scenario: "a Deployment with `minReadySeconds: 30` is promoted"
 source: https://github.com/traefik/traefik-helm-chart/pull/540
 base: [deployment, service, httproute]
 users: httproute/web

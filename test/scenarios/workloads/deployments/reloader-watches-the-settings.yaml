@@ -1,4 +1,4 @@
-scenario: a Deployment that Reloader restarts when its ConfigMap changes
+scenario: a Deployment that Reloader restarts when its ConfigMap changes is promoted
 source: https://github.com/argoproj/argo-helm/pull/1608
 base: [deployment]
 users: ingress/web

@@ -1,4 +1,4 @@
-scenario: an app without a Prometheus is judged by the pages that its annotations name
+scenario: "without Prometheus, `scrape: auto` reads the annotated metrics endpoints and rolls back a bad version"
 source: docs/metrics/scrape.md, with the annotations that most charts have
 base: [deployment, service, httproute, auto-metrics]
 with:

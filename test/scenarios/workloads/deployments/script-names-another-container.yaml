@@ -1,4 +1,4 @@
-scenario: a container that the deploy script calls app, and the Deployment api, is refused with the name that there is
+scenario: "`app=image` is rejected when the container is named `api`, and the error shows that name"
 source: AgesEmpire/StellarSwipe-Backends, scripts/deploy.sh
 base: [deployment, service, ingress]
 with:

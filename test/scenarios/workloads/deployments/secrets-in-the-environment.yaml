@@ -1,4 +1,4 @@
-scenario: an app with a password from a Secret, which the account may not read, and one in plain text
+scenario: passwords from a Secret and from a plain env value are not printed during a release
 source: https://github.com/fluxcd/flagger/issues/780
 base: [deployment]
 ends: promoted completed

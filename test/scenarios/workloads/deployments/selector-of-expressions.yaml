@@ -1,4 +1,4 @@
-scenario: a Deployment that selects its pods by an expression alone
+scenario: a Deployment that selects its pods only by `matchExpressions` is promoted
 source: https://github.com/metalbear-co/mirrord/issues/2770
 base: [auto-metrics]
 with:

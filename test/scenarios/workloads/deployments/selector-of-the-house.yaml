@@ -1,4 +1,4 @@
-scenario: a Deployment that selects by labels of the house, one of them a number and one a boolean
+scenario: a Deployment that selects by custom labels with numeric and boolean-like values is promoted
 source: https://github.com/fluxcd/flagger/issues/809
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a JVM that may take ten minutes to start, by its startup probe
+scenario: a JVM whose startup probe allows ten minutes is promoted
 source: a Java service whose startup probe leaves it ten minutes
 base: [deployment, service, httproute]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: a version that is slow is called slow
+scenario: a slow version is rolled back by its latency metric, while its error rate passes
 source: docs/concepts/canary-analysis.md
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: an API that must not run as root and starts when its cache is filled is released
+scenario: a non-root API whose startup probe waits for its cache to fill is promoted
 source: 0xsend/token-supply-api, k8s/base/deployment.yaml
 base: [auto-metrics]
 with:

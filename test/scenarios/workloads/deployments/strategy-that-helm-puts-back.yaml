@@ -1,4 +1,4 @@
-scenario: the way out of a strategy that Helm has set leads through the chart, because the next upgrade undoes a patch
+scenario: a Helm-managed Deployment with the Recreate strategy is rejected, with a hint to change the chart instead of patching
 source: bjw-s-labs/helm-charts (app-template), default values
 base: [deployment-own-registry, service-unnamed-port, httproute]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: four pods give three quarters to the canary and are then updated in place
+scenario: "with `promote-at: last-step`, four stable pods are updated in place after a 75% step"
 source: https://github.com/argoproj/argo-rollouts/issues/1029
 base: [deployment, service, ingress, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a token for reports that has ended does not hold up the release
+scenario: an expired `github-token` does not block the release and is not printed
 source: https://docs.github.com/rest/authentication/authenticating-to-the-rest-api
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a token that GitHub refuses costs the commit status and not the release
+scenario: when GitHub rejects the token, the commit status is skipped and the release is still promoted
 source: https://github.com/Azure/k8s-deploy/issues/190
 base: [deployment, service, httproute, auto-metrics]
 with:

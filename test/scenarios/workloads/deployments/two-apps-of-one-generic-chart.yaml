@@ -1,4 +1,4 @@
-scenario: of two apps that share a chart and its name label, one is released and the other left alone
+scenario: when two apps share a chart and its name label, one is promoted and the other is left alone
 source: gimlet-io/onechart, charts/onechart
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: two instances of one chart whose names differ in the instance label only
+scenario: one of two chart instances that differ only in the instance label is promoted
 source: https://github.com/fluxcd/flagger/issues/1257
 base: [auto-metrics]
 with:

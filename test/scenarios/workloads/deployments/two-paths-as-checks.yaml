@@ -1,6 +1,6 @@
-scenario: two paths with a comma between them are two checks
+scenario: two comma-separated paths in `checks` run as two checks
 source: https://github.com/argoproj/argo-rollouts/issues/3061
-# The pods of the sandbox answer on no other path.
+# Both checks use /metrics, because the sandbox's pods serve no other path.
 base: [deployment, service, httproute, auto-metrics]
 with:
   checks: /metrics?live, /metrics?ready

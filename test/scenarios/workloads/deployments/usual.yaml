@@ -1,4 +1,4 @@
-scenario: the usual shop is released
+scenario: a good version behind a Service and an HTTPRoute is promoted
 source: docs/guides/recipes.md
 base: [deployment-own-registry, service-unnamed-port, httproute, auto-metrics]
 users: httproute/web

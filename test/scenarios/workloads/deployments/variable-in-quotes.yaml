@@ -1,4 +1,4 @@
-scenario: a variable of the repository that was saved with its quotes is what stands in them
+scenario: input values with literal quotes, from a repository variable, are unquoted
 source: https://docs.github.com/actions/learn-github-actions/variables
 base: [deployment, service, httproute, auto-metrics]
 with:

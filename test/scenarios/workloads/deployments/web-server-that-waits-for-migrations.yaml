@@ -1,5 +1,4 @@
-scenario: the web server of a scheduler is released with the init container that waits for migrations, and the scheduler
-  is named
+scenario: a web server and its init container are promoted together, and the report names the scheduler left on the old image
 source: https://github.com/apache/airflow/issues/42158
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a server is released beside workers whose selectors take in its pods, and they are named
+scenario: a server is promoted when its workers' selectors also match its pods, and the report names those workers
 source: getredash/contrib-helm-chart, charts/redash
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a typo in the name of the Deployment names the one that is near
+scenario: a typo in `deployment` is rejected, and the error suggests the closest name
 source: https://kubernetes.io/docs/reference/kubectl/quick-reference/
 base: [deployment-own-registry]
 with:

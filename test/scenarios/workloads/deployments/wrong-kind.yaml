@@ -1,4 +1,4 @@
-scenario: a StatefulSet is no Deployment
+scenario: a StatefulSet with the name in `deployment` is rejected as an unsupported kind
 source: docs/operate/troubleshooting.md
 with:
   image: registry.example/web:2

@@ -1,4 +1,4 @@
-scenario: a typo in the namespace is one sentence, with the one that is near
+scenario: a typo in `namespace` is rejected with a single error that suggests the closest name
 source: https://kubernetes.io/docs/reference/kubectl/quick-reference/
 with:
   image: registry.example/web:2

@@ -1,4 +1,4 @@
-scenario: three pods that must not share a node by an expression, on four nodes, are told of the node that their update needs
+scenario: three pods with required anti-affinity on four nodes get a warning that the rollout needs five nodes
 source: https://github.com/fluxcd/flagger/issues/648
 with:
   image: ghcr.io/acme/web:2

@@ -1,4 +1,4 @@
-scenario: a chart that recreates every part is refused by its strategy, with the way on
+scenario: a chart that uses the Recreate strategy for every component is rejected, and the error suggests RollingUpdate
 source: 8gears/n8n-helm-chart, charts/n8n
 with:
   image: ghcr.io/acme/web:2

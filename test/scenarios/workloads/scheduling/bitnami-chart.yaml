@@ -1,4 +1,4 @@
-scenario: a chart's Deployment with anti-affinity, topology spread, a metrics sidecar and three labels in its selector
+scenario: a Bitnami chart with anti-affinity, topology spread and a metrics sidecar is promoted
 source: helm install, Bitnami's charts (nginx, wordpress)
 with:
   image: |

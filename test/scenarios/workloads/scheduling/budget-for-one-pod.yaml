@@ -1,4 +1,4 @@
-scenario: one pod, and a budget that lets nobody evict it
+scenario: a single pod with a PodDisruptionBudget that allows no eviction is promoted
 source: https://github.com/argoproj/argo-rollouts/issues/2419
 base: [deployment, service, auto-metrics]
 with:

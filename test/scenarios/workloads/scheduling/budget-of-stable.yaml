@@ -1,4 +1,4 @@
-scenario: a budget that selects by the app's label is kept for the new pods too
+scenario: a PodDisruptionBudget that selects by the app's labels also covers the canary pods
 source: https://github.com/fluxcd/flagger/issues/1604
 base: [auto-metrics]
 with:

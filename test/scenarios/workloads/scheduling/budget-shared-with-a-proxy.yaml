@@ -1,4 +1,4 @@
-scenario: a budget that covers the app and the nginx of the same chart
+scenario: an app whose PodDisruptionBudget also covers the chart's nginx is promoted
 source: https://github.com/jfrog/charts/issues/613
 base: [deployment, service]
 users: httproute/web

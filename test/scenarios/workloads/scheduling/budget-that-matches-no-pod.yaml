@@ -1,4 +1,4 @@
-scenario: a budget that selects by a label which only the Deployment has, and no pod
+scenario: a PodDisruptionBudget that matches no pod is not reported, and the release is promoted
 source: https://github.com/bitnami/charts/issues/34544
 base: [deployment, service, ingress]
 ends: promoted completed

@@ -1,4 +1,4 @@
-scenario: a budget that leaves out the pods of Jobs by an expression is kept for the new pods too
+scenario: a PodDisruptionBudget that excludes Job pods by an expression also covers the canary pods
 source: https://github.com/bitnami/charts/pull/5593
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: an API with its class in field and annotation, a worker of the same image and a budget for each is released
+scenario: an API with its Ingress class set twice, a worker of the same image and a PodDisruptionBudget for each is promoted
 source: AIgen-Solutions-s-r-l/application-workflow-service, k8s/overlays/production/ingress.yaml
 base: [auto-metrics]
 with:

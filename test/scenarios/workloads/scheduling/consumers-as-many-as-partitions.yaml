@@ -1,4 +1,4 @@
-scenario: consumers of a queue that are updated without a surge are released by pods
+scenario: "queue consumers with `maxSurge: 0` are promoted with `route: replicas`"
 source: https://github.com/argoproj/argo-rollouts/issues/1707
 base: [deployment-own-registry]
 with:

@@ -1,4 +1,4 @@
-scenario: a chart that recreates its only pod, with a script for a probe, is refused with the way on
+scenario: a single-pod Kibana chart with the Recreate strategy is rejected, and the error suggests RollingUpdate
 source: elastic/helm-charts, kibana/templates/deployment.yaml
 with:
   image: docker.elastic.co/kibana/kibana:8.5.2

@@ -1,4 +1,4 @@
-scenario: a small chart with a component in its selector and a budget is released
+scenario: a small chart with a component label in its selector and a PodDisruptionBudget is promoted
 source: cowboysysop/charts, charts/whoami
 base: [auto-metrics]
 with:

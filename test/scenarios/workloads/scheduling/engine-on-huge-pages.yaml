@@ -1,4 +1,4 @@
-scenario: a consumer with huge pages, a node group of its own and only a port for metrics is released by its pods
+scenario: "a consumer with huge pages, a dedicated node group and only a metrics port is promoted with `route: replicas`"
 source: 2025-demo-01/svc-matching-engine, k8s/base
 with:
   image: registry.example/exchange/engine:v0.8.4

@@ -1,4 +1,4 @@
-scenario: a chart whose pods run the image twice and are recreated is told both at once
+scenario: an image that matches two containers and the Recreate strategy are both reported as errors in one run
 source: nextcloud/helm, charts/nextcloud
 with:
   image: docker.io/library/cloud:34.0.2-fpm

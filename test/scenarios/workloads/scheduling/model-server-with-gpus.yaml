@@ -1,4 +1,4 @@
-scenario: a model server with a GPU for each pod, which updates without a surge, is promoted at the last step
+scenario: "a model server with one GPU per pod and `maxSurge: 0` is promoted with `promote-at: last-step`"
 source: https://github.com/vllm-project/vllm/issues/8438
 base: [deployment, service, httproute, auto-metrics]
 with:

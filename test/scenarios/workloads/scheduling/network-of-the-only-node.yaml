@@ -1,4 +1,4 @@
-scenario: a pod in the network of the only node is refused with its port
+scenario: a `hostNetwork` pod on a single-node cluster is rejected, and the error names its port
 source: https://github.com/newrelic/nri-kubernetes/issues/356
 base: [deployment, service, httproute]
 ends: rejected unsafe-strategy

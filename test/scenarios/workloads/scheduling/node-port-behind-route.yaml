@@ -1,4 +1,4 @@
-scenario: a Service with a port of the node that no second one can have
+scenario: a Service with a fixed `nodePort`, which the canary Service cannot reuse, is promoted
 source: https://github.com/caicloud/canary-release/issues/11
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: a Service that only calls pods of the same node goes by the number of pods, and is warned of
+scenario: "a Service with `internalTrafficPolicy: Local` is promoted with `route: replicas` and gets a warning"
 source: https://github.com/fluxcd/flagger/issues/1678
 base: [deployment, service]
 with:

@@ -1,4 +1,4 @@
-scenario: a pod with a port of its node, and nodes enough
+scenario: a pod with a `hostPort` is promoted when there are enough nodes
 source: https://github.com/kubernetes/kubernetes/issues/126879
 base: [deployment, service, httproute]
 ends: promoted completed

@@ -1,4 +1,4 @@
-scenario: "three pods that must be apart on three nodes, by pods: the canary has no node, and that is said"
+scenario: "`command: plan` warns that required anti-affinity leaves no node for the canary with three pods on three nodes"
 source: https://github.com/DandyDeveloper/charts/issues/249
 with:
   image: ghcr.io/acme/web:2

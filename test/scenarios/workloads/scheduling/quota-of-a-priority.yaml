@@ -1,4 +1,4 @@
-scenario: a quota for pods of one priority, which are others, is no obstacle
+scenario: a ResourceQuota scoped to another PriorityClass does not block the release
 source: kubernetes.io, "Resource Quotas", resource quota per PriorityClass
 base: [deployment, service, httproute]
 users: httproute/web

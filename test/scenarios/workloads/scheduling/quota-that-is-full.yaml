@@ -1,4 +1,4 @@
-scenario: a quota that has no room for a second version is refused with what needs less
+scenario: "a ResourceQuota with no room for a second version is rejected, and the error suggests `promote-at: last-step`"
 source: https://github.com/kubernetes/kubernetes/issues/89209
 base: [deployment, service, httproute]
 ends: rejected policy-mismatch

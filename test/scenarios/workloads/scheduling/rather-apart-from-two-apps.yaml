@@ -1,4 +1,4 @@
-scenario: pods that would rather not share a node with their own or with another app
+scenario: preferred pod anti-affinity gets no warning, and the release is promoted
 source: https://github.com/fluxcd/flagger/issues/804
 base: [deployment, service, httproute]
 ends: promoted completed

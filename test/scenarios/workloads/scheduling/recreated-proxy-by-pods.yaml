@@ -1,4 +1,4 @@
-scenario: a proxy that its chart recreates is refused by the number of pods, although Recreate is allowed
+scenario: "the Recreate strategy is rejected with `route: replicas`, even with `allow: Recreate`"
 source: jupyterhub/zero-to-jupyterhub-k8s, jupyterhub/templates/proxy/deployment.yaml
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: pods that must not share a node, by the label that the canary gets too, with pods as the weight
+scenario: "pods with required anti-affinity on a label that the canary shares are promoted with `route: replicas`"
 source: kubernetes.io, "Assigning Pods to Nodes", the web-store example
 with:
   image: nginx:1.29.1-alpine

@@ -1,4 +1,4 @@
-scenario: a part that updates without a surge, and shares a headless Service for gossip with the other parts of its chart
+scenario: "a component with `maxSurge: 0` that shares a headless gossip Service with other components is promoted"
 source: grafana/helm-charts, charts/loki-distributed/templates/distributor/deployment-distributor.yaml
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: twenty pods with a surge of a tenth are promoted at the last step, to spare the database
+scenario: "twenty pods with `maxSurge: 10%` are promoted with `promote-at: last-step`"
 source: https://github.com/argoproj/argo-rollouts/issues/3284
 base: [deployment-own-registry, service, auto-metrics]
 with:

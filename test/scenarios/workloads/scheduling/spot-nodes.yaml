@@ -1,4 +1,4 @@
-scenario: pods on spot nodes, spread over zones with the hash of their template
+scenario: pods on spot nodes, spread across zones by pod template hash, are promoted
 source: https://github.com/Unleash/helm-charts/pull/160
 base: [deployment, service, httproute]
 users: httproute/web

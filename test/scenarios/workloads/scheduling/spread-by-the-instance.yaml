@@ -1,4 +1,4 @@
-scenario: pods that are spread over nodes by the label of their release, with a database of the same release
+scenario: pods spread across nodes by their instance label are promoted
 source: https://github.com/devantler-tech/platform/pull/2126
 with:
   image: ghcr.io/acme/web:2

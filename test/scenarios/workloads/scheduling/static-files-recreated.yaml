@@ -1,4 +1,4 @@
-scenario: a server of static files with the strategy Recreate is told what lets it go on
+scenario: a static file server with the Recreate strategy is rejected, and the error suggests RollingUpdate
 source: 5stackgg/5stack-example-plugin, k8s/base/deployment.yaml
 base: [deployment, service, ingress]
 ends: rejected unsafe-strategy

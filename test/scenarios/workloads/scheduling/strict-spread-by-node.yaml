@@ -1,4 +1,4 @@
-scenario: six pods that must be spread evenly over nodes and zones, by the label of the app
+scenario: six pods with strict topology spread across nodes and zones are promoted
 source: https://github.com/argoproj/argo-rollouts/issues/970
 base: [deployment, service, httproute, auto-metrics]
 users: httproute/web

@@ -1,4 +1,4 @@
-scenario: the web part of a chart, whose worker has an image of its own and a budget, is released
+scenario: a chart's web component is promoted when its worker has a separate image and a PodDisruptionBudget
 source: langfuse/langfuse-k8s, charts/langfuse/templates/web/deployment.yaml
 base: [auto-metrics]
 with:

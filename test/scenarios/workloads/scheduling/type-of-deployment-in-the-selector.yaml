@@ -1,4 +1,4 @@
-scenario: an app whose Deployment selects by one more label than its Service and budget is released
+scenario: an app whose Deployment selects by one more label than its Service and PodDisruptionBudget is promoted
 source: gruntwork-io/helm-kubernetes-services, charts/k8s-service/templates/_deployment_spec.tpl
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: an admin tool whose chart claims a disk for one node is refused with the claim
+scenario: pgAdmin with a ReadWriteOnce volume is rejected, and the error names the claim
 source: rowanruseler/helm-charts, charts/pgadmin4/templates/deployment.yaml
 with:
   image: dpage/pgadmin4:9.2

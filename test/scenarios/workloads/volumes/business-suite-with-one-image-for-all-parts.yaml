@@ -1,4 +1,4 @@
-scenario: the front of a suite whose parts share one image and one disk is released alone
+scenario: the frontend of a suite whose components share one image and a ReadWriteMany volume is promoted on its own
 source: https://github.com/frappe/helm/pull/255
 base: [auto-metrics]
 with:

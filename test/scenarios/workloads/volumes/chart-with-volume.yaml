@@ -1,4 +1,4 @@
-scenario: a Deployment with the volume of a chart that writes to disk
+scenario: a Deployment with a ReadWriteOnce volume and the Recreate strategy is rejected, and the error suggests `allow`
 source: helm install, Grafana and WordPress
 base: [deployment, service]
 ends: rejected unsafe-strategy

@@ -1,4 +1,4 @@
-scenario: a Grafana with a disk of its own is refused with the name of its claim
+scenario: Grafana with a ReadWriteOnce volume is rejected, and the error names the claim and suggests ReadWriteMany
 source: helm install, Grafana's chart with persistence
 with:
   image: grafana/grafana:12.2.0

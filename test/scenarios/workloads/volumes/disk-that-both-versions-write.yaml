@@ -1,4 +1,4 @@
-scenario: a disk that many nodes may write does not stop a bad version from being found
+scenario: a bad version with a ReadWriteMany volume and an ephemeral volume is rolled back, with no error about volumes
 source: https://github.com/fluxcd/flagger/issues/1852
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: an app with SQLite on its disk, whose owner has allowed Recreate, is still told of the disk
+scenario: a ReadWriteOnce volume is still rejected when `allow` lists only Recreate
 source: https://github.com/n8n-io/n8n-hosting/issues/106
 base: [deployment]
 with:

@@ -1,4 +1,4 @@
-scenario: a code forge with headless Services for HTTP and SSH, a shared disk and three init containers is released whole
+scenario: a Git server with headless Services is promoted, and the report names its SSH Service and an init container
 source: https://github.com/kubeagi/arcadia/issues/129
 base: [auto-metrics]
 with:

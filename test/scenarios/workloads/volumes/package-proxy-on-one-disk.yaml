@@ -1,4 +1,4 @@
-scenario: a chart that recreates its pods on one disk is refused for both
+scenario: a chart with the Recreate strategy and a ReadWriteOnce volume is rejected with both errors
 source: verdaccio/charts, charts/verdaccio
 with:
   image: ghcr.io/acme/web:2

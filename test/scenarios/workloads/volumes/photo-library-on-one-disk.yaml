@@ -1,4 +1,4 @@
-scenario: a photo server that rolls its one pod over a disk of one node is refused
+scenario: a single-pod photo server with RollingUpdate and a ReadWriteOnce volume is rejected
 source: https://github.com/immich-app/immich-charts/issues/282
 with:
   image: ghcr.io/acme/web:2

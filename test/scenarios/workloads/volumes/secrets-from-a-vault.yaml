@@ -1,4 +1,4 @@
-scenario: an app whose secrets a driver mounts, and that stores uploads on a shared disk
+scenario: an app with a Secrets Store CSI volume and a ReadWriteMany volume is promoted
 source: https://github.com/kubernetes-sigs/secrets-store-csi-driver/issues/372
 base: [deployment, service, httproute]
 users: httproute/web

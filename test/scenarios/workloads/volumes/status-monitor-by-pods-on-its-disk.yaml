@@ -1,4 +1,4 @@
-scenario: a status monitor with its database on a disk of one node is refused by pods too
+scenario: "a ReadWriteOnce volume is also rejected with `route: replicas`"
 source: https://github.com/dirsigler/uptime-kuma-helm/blob/HEAD/charts/uptime-kuma/templates/deployment.yaml
 with:
   image: louislam/uptime-kuma:1.23.16

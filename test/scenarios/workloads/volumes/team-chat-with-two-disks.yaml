@@ -1,4 +1,4 @@
-scenario: a team chat on two disks of one node is told both of them at once
+scenario: an app with two ReadWriteOnce volumes is rejected, and the errors name both claims
 source: https://github.com/mattermost/mattermost-helm/blob/HEAD/charts/mattermost-team-edition/templates/deployment.yaml
 with:
   image: registry.example/mattermost:10.2

@@ -1,4 +1,4 @@
-scenario: of the two disks of a chart only one is allowed, and the other is named
+scenario: when `allow` lists only one of two ReadWriteOnce claims, the release is rejected and the error names the other
 source: mastodon/chart, templates/deployment-web.yaml
 base: [auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a WordPress with one disk and the strategy for it is told both things that two versions cannot share
+scenario: WordPress with a ReadWriteOnce volume and the Recreate strategy is rejected with both errors
 source: https://github.com/bitnami/charts/issues/16079
 base: [deployment, service, httproute]
 users: httproute/web
