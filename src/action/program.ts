@@ -1,12 +1,7 @@
-import {
-  connectToCluster,
-  createCommandAdapters,
-  createCommandHost,
-  createReportingContext,
-  type ReportingContext,
-} from '../bootstrap/compose.ts';
+import { connectToCluster, createCommandAdapters, createCommandHost } from '../bootstrap/compose.ts';
 import { getParsedSpec } from '../bootstrap/configure.ts';
 import { executeInvocation } from '../bootstrap/execute.ts';
+import { createReportingContext, type ReportingContext } from '../bootstrap/reporting.ts';
 import { finishInterruptedRun } from '../commands/dispatch.ts';
 import { hasPosition } from '../findings/position.ts';
 import { loadUnsentReports, saveUnsentReports, type UnsentReports } from '../github/outbox.ts';
@@ -109,8 +104,9 @@ const POST_STEP_TIMEOUT_MS = 4 * 60_000;
 const resendFinalReports = async (run: WorkflowStep, getUnsent: () => UnsentReports | null): Promise<void> => {
   try {
     const reports = getUnsent();
-    const token = reports === null ? null : readConfigForPostStep(run).settings.githubToken;
-    if (reports !== null && token !== null) await resendUnsentReports(reports, { ...run, token });
+    if (reports === null) return;
+    const token = readConfigForPostStep(run).settings.githubToken;
+    if (token !== null) await resendUnsentReports(reports, { ...run, token });
   } catch (error) {
     run.log.warning(`Could not send the final report: ${getErrorMessage(error)}`);
   }
@@ -144,18 +140,22 @@ const finishInterruptedRollout = async (run: WorkflowStep): Promise<number> => {
   // The timeout ignores cancel signals, because finishing the rollout is the cleanup that a cancelled job needs.
   const finishResult = await Promise.race([
     finishInterruptedRun(host, createCommandAdapters(run, reporting, spec, cluster.value), savedRun, giveUpAt),
-    systemClock.sleepUntil(giveUpAt, new AbortController().signal).then(() => 'late' as const),
+    systemClock.sleepUntil(giveUpAt, new AbortController().signal).then(() => ({ kind: 'timed-out' }) as const),
   ]);
-  if (finishResult === 'late') {
-    run.log.error(
-      'Could not finish the rollout within 4 minutes. Its state is saved in the cluster, and the next run for this Deployment finishes it',
-    );
-    return 1;
+  switch (finishResult.kind) {
+    case 'finished':
+      return reportOutcome(run, reporting, finishResult.result, spec);
+    case 'nothing':
+      return 0;
+    case 'failed':
+      run.log.error(`${finishResult.why}. The next run for this Deployment tries again`);
+      return 1;
+    case 'timed-out':
+      run.log.error(
+        'Could not finish the rollout within 4 minutes. Its state is saved in the cluster, and the next run for this Deployment finishes it',
+      );
+      return 1;
   }
-  if ('outcome' in finishResult) return reportOutcome(run, reporting, finishResult, spec);
-  if (finishResult.kind === 'failed')
-    run.log.error(`${finishResult.why}. The next run for this Deployment tries again`);
-  return finishResult.kind === 'failed' ? 1 : 0;
 };
 
 const reportInternalError = (run: ActionProcess, error: unknown): number => {
@@ -169,9 +169,8 @@ const runCurrentStep = async (run: ActionProcess): Promise<number> => {
     saveRun: saveRunForPostStep,
     saveUnsent: (unsent: UnsentReports | null) => saveUnsentReports(unsent, run.context.temporary),
   };
-  return (run.isPost ? runPostStep : runMainStep)(
-    withActionInputs({ ...run, mask: registerSecrets, post: postStepState }),
-  );
+  const step = withActionInputs({ ...run, mask: registerSecrets, post: postStepState });
+  return run.isPost ? runPostStep(step) : runMainStep(step);
 };
 
 /** Runs the action's main or post step, then exits the process with the step's exit code. */

@@ -1,28 +1,17 @@
+// Connects to the cluster, and builds the `Host` and the adapters that a command runs with.
+
 import { randomBytes } from 'node:crypto';
 import type { Adapters } from '../commands/dispatch.ts';
 import { parseWorkflowFile } from '../config/release/workflow-file.ts';
-import { createCredentialRedactor } from '../config/secrets/without-credentials.ts';
-import type { Settings } from '../config/settings.ts';
-import { isDnsSubdomain } from '../config/text/names.ts';
 import { EXTERNAL_CONTROLLERS } from '../controllers/adapters/index.ts';
-import { createGitHubClient, type GitHubClient, isGitHubEnterpriseServer } from '../github/client.ts';
-import { type RunContext, toPlanRun } from '../github/context.ts';
-import { createGitHubOutbox, type GitHubOutbox } from '../github/outbox.ts';
-import { buildGitHubReporters, type Reporters, type ReportSettings } from '../github/reporters.ts';
-import { createGitHubTimeouts, type GitHubTimeouts } from '../github/time-budget.ts';
+import { toPlanRun } from '../github/context.ts';
 import { createWorkflowsClient, readDispatchableRef } from '../github/workflows.ts';
 import { type ConnectedCluster, createClusterClient } from '../kube/client/cluster.ts';
 import { withGuardedDeletes } from '../kube/client/deletes.ts';
 import { computeShortHash } from '../kube/objects/fencing-tokens.ts';
-import { createJournal, type Journal } from '../model/journal.ts';
-import type { RunOutcome } from '../model/outcome.ts';
-import type { RunInfo } from '../model/plan.ts';
-import type { Rollout } from '../model/rollout.ts';
 import type { ControlSpec, Spec } from '../model/spec.ts';
-import { createNotificationReporter } from '../notifiers/notify.ts';
 import type { Cluster } from '../ports/cluster.ts';
 import type { Host } from '../ports/host.ts';
-import type { Reporter } from '../ports/reporter.ts';
 import type { OpenRollout, StateStore } from '../ports/state-store.ts';
 import { createAuthenticators } from '../providers/auth/index.ts';
 import { createMetricsProvider } from '../providers/index.ts';
@@ -30,9 +19,7 @@ import { createLoadSender } from '../providers/load/sender.ts';
 import { PRESETS } from '../providers/presets/index.ts';
 import { withDirectScrape } from '../providers/scrape/direct/index.ts';
 import { withEndpointMetrics } from '../providers/web/index.ts';
-import { createClusterIdLookup } from '../rollout/reconciler/cluster-id.ts';
 import type { JobDependencies } from '../rollout/reconciler/context.ts';
-import { createReporterGroup, type ReporterGroup } from '../rollout/reconciler/reporting.ts';
 import { listOpenRollouts } from '../rollout/state/open-rollouts.ts';
 import { createStateStore } from '../rollout/state/state-store.ts';
 import { createJobWatchdog } from '../rollout/watchdog/index.ts';
@@ -43,156 +30,20 @@ import { systemClock } from '../system/clock.ts';
 import { createHttpClient } from '../system/http/http.ts';
 import { findProxyForUrl } from '../system/http/proxy.ts';
 import { createLocalTools } from '../system/tools.ts';
-import { type Ms, ok, problem } from '../util/units.ts';
+import { ok, problem } from '../util/units.ts';
 import { type Application, createApplication } from '../whole-release/application.ts';
 import { withMaskedPodLogs } from '../whole-release/secrets.ts';
 import { deploymentWorkload, WORKLOADS } from '../workloads/index.ts';
-import { knativeWorkload } from '../workloads/knative/knative.ts';
 import { getParsedSpec, loadConfigurationForMode } from './configure.ts';
-import { createEarlyWarningLog, type EarlyWarningLog } from './early-warnings.ts';
 import { readCredentialFile } from './files/job-file.ts';
-import type { FrontEndLog, Invocation } from './invocation.ts';
-import { writeStatusPage } from './page/write.ts';
-import { createDeploymentRecordReporter } from './records/deployment-records.ts';
-
-interface ClusterLabel {
-  readonly cluster?: string;
-}
-
-export interface ReportingContext {
-  readonly earlyWarnings: EarlyWarningLog;
-  readonly journal: Journal;
-  readonly reporters: Reporters;
-  readonly reports: ReporterGroup;
-  readonly outbox: GitHubOutbox;
-  /** The reporter for Slack and other notification targets, or null if none is configured. */
-  readonly notifier: ReturnType<typeof createRunNotifier>;
-  readonly github: GitHubClient | null;
-  /**
-   * The time limits for GitHub API calls. Code that blocks the job on GitHub runs inside `during`, which applies
-   * shorter limits.
-   */
-  readonly timeouts: GitHubTimeouts;
-  readonly settings: Settings;
-  /** Passes the cluster connection to the reporters that read from the cluster. */
-  readonly onConnected: (cluster: Cluster) => void;
-  readonly fleet: FleetReporting;
-  /** The cluster's name in reports, or an empty object if `cluster-name` is unset. */
-  readonly clusterLabel: ClusterLabel;
-}
+import type { Invocation } from './invocation.ts';
+import { createInputRedactor, type ReportingContext, reportOtherRollout } from './reporting.ts';
 
 /** The spec fields that releases and control commands, such as `abort`, have in common. */
 type CommonSpec = Pick<Spec | ControlSpec, 'application' | 'namespace' | 'deployment' | 'podLogs' | 'sources'> &
   Partial<Pick<Spec, 'watchdog' | 'workload' | 'jobs' | 'load'>>;
 
-const buildReportSettings = (
-  run: Invocation,
-  settings: Settings,
-  spec: CommonSpec | null,
-  clusterLabel: ClusterLabel,
-): ReportSettings => {
-  // If the configuration was rejected, reports use the raw input. An invalid name may be a misplaced secret, so it is
-  // redacted.
-  const getRedactedInput = (name: string): string | null => {
-    const value = run.inputs.values[name];
-    return value === undefined || isDnsSubdomain(value) ? (value ?? null) : createInputRedactor(run)(value);
-  };
-  return {
-    target: {
-      namespace: spec?.namespace ?? getRedactedInput('namespace'),
-      deployment: spec?.deployment ?? getRedactedInput('deployment') ?? '',
-      ...clusterLabel,
-    },
-    clusters: settings.clusters,
-    services: settings.services,
-    comment: settings.comment,
-    commitStatus: settings.commitStatus,
-    podLogs: spec?.podLogs ?? 'off',
-    steers: spec !== null && !('images' in spec),
-  };
-};
-
-const createEmptyReporters = (): Reporters => ({ all: [], commentUrl: () => null, reportPath: () => null });
-
-export const createReportingContext = (
-  run: Invocation,
-  settings: Settings,
-  spec: CommonSpec | null,
-  allow: readonly string[] = [],
-): ReportingContext => {
-  const { context, log } = run;
-  const timeouts = createGitHubTimeouts();
-  const github =
-    settings.githubToken === null
-      ? null
-      : createGitHubClient({ token: settings.githubToken, apiUrl: context.apiUrl, waits: timeouts });
-  const warn = (text: string): void => log.warning(text);
-  const clusterId = createClusterIdLookup();
-  const clusterLabel: ClusterLabel = settings.clusterName === undefined ? {} : { cluster: settings.clusterName };
-  const reportSettings = buildReportSettings(run, settings, spec, clusterLabel);
-  const outbox = createGitHubOutbox({
-    client: github,
-    settings: reportSettings,
-    clusterMark: clusterId.getId,
-    sending: (unsentReports) => run.post?.saveUnsent(unsentReports),
-  });
-  const reporters = (run.skipsGitHub === true ? createEmptyReporters : buildGitHubReporters)({
-    client: outbox.client,
-    context,
-    settings: reportSettings,
-    now: systemClock.now,
-    warn,
-    clusterMark: outbox.clusterMark,
-  });
-  const fleet = createFleetReporting({
-    ...run,
-    client: github,
-    settings,
-    workload: spec?.workload,
-    now: systemClock.now,
-  });
-  const notifier = createRunNotifier(run, settings, fleet.savedSettings);
-  const allReporters = [outbox.reporter, ...reporters.all, fleet.records, ...(notifier === null ? [] : [notifier])];
-  const reports = createReporterGroup(allReporters, warn);
-  const onConnected = (cluster: Cluster): void => {
-    clusterId.setCluster(cluster);
-    fleet.onConnected(cluster);
-  };
-  return {
-    earlyWarnings: createEarlyWarningLog(run, allow),
-    journal: createJournal(),
-    reporters,
-    reports,
-    outbox,
-    notifier,
-    github,
-    timeouts,
-    settings,
-    onConnected,
-    clusterLabel,
-    fleet,
-  };
-};
-
-const createRunNotifier = (
-  { environment, context, cancelled, log }: Invocation,
-  { receivers }: Settings,
-  clusterLabel: ClusterLabel,
-) =>
-  createNotificationReporter({
-    ...(receivers ?? { values: {}, headers: {} }),
-    environment,
-    cancelled,
-    run: { ...toPlanRun(context), ...clusterLabel },
-    http: createHttpClient({ environment }),
-    clock: systemClock,
-    warn: (text) => log.warning(text),
-  });
-
 export const generateRandomToken = (): string => randomBytes(12).toString('hex');
-
-const createInputRedactor = ({ inputs }: Invocation) =>
-  createCredentialRedactor({ inputs: inputs.values, unknownInputs: inputs.unknown, file: null });
 
 export const connectToCluster = (
   run: Invocation,
@@ -224,43 +75,11 @@ export interface RunIds {
   readonly rolloutId: string;
 }
 
-/**
- * Reports a rollout that this job does not run, and returns true if that succeeded without warnings. It uses separate
- * reporters, because the job's own reporters replace a pending update with a newer one, and are not awaited.
- */
-const reportOtherRollout = async (
-  run: Invocation,
-  settings: Settings,
-  spec: CommonSpec,
-  cluster: Cluster,
-  rollout: Rollout,
-): Promise<boolean> => {
-  let isComplete = run.skipsGitHub !== true;
-  const warning = (text: string): void => {
-    isComplete = false;
-    run.log.warning(text);
-  };
-  // OpenTelemetry is disabled here, because the job's own reporters send the notifications. A warning about its
-  // environment variables must not count as a failed GitHub report.
-  const environment = { ...run.environment, OTEL_SDK_DISABLED: 'true' };
-  const reporting = createReportingContext({ ...run, environment, log: { ...run.log, warning } }, settings, spec);
-  reporting.onConnected(cluster);
-  const outcome = { kind: 'finished', rollout } as const;
-  const sendReport = (reporter: Reporter): Promise<void> =>
-    rollout.finishedAt === null ? reporter.report(rollout, []) : reporter.conclude(outcome, [], []);
-  const reporters = [...reporting.reporters.all, reporting.fleet.records].filter(({ name }) => name !== 'summary');
-  await createReporterGroup(
-    reporters.map((reporter) => ({ ...reporter, conclude: () => sendReport(reporter) })),
-    warning,
-  ).conclude(outcome, [], []);
-  return isComplete;
-};
-
 /** Builds the `Host` through which commands access the front end's log, files, identity and reporters. */
 export const createCommandHost = (
   run: Invocation,
   reporting: ReportingContext,
-  spec: CommonSpec,
+  spec: Spec | ControlSpec,
   cluster: Cluster,
   ids: RunIds,
 ): Host => {
@@ -387,81 +206,3 @@ const openRolloutStateStore = (cluster: Cluster, { namespace, deployment }: Open
     randomToken: generateRandomToken,
     routeKinds: routers.flatMap(({ kinds }) => kinds),
   });
-
-/** Reports which version runs in which cluster, through GitHub deployment records and the status page. */
-export interface FleetReporting {
-  /**
-   * The inputs of this run that are saved with the rollout, so that a later run that finishes it reports in the same
-   * way.
-   */
-  readonly savedSettings: Pick<RunInfo, 'cluster' | 'clusters' | 'services' | 'environment' | 'isRecorded'>;
-  readonly records: Reporter;
-  onConnected(cluster: Cluster): void;
-  /**
-   * Writes the status page if `page` is set. Returns the outcome unchanged, or a rejection if the page could not be
-   * written.
-   */
-  writeStatusPage(spec: ControlSpec, outcome: RunOutcome): Promise<RunOutcome>;
-}
-
-interface FleetReportingOptions {
-  readonly context: RunContext;
-  readonly log: FrontEndLog;
-  readonly client: GitHubClient | null;
-  readonly settings: Settings;
-  readonly workload: Spec['workload'];
-  readonly now: () => Ms;
-}
-
-const pickSavedRunSettings = ({
-  clusterName,
-  clusters,
-  services,
-  environment,
-  isRecorded,
-}: Settings): FleetReporting['savedSettings'] => ({
-  ...(clusterName === undefined ? {} : { cluster: clusterName }),
-  ...(clusters === undefined ? {} : { clusters }),
-  ...(services === undefined ? {} : { services }),
-  ...(environment === undefined ? {} : { environment }),
-  ...(isRecorded === undefined ? {} : { isRecorded }),
-});
-
-export const createFleetReporting = ({
-  context,
-  log,
-  client,
-  settings,
-  workload,
-  now,
-}: FleetReportingOptions): FleetReporting => {
-  const savedSettings = pickSavedRunSettings(settings);
-  const logging = { info: (text: string): void => log.headline(text), warn: (text: string): void => log.warning(text) };
-  const deploymentSite = { ...savedSettings, repository: toPlanRun(context).repository };
-  const isKnative = workload === knativeWorkload.name;
-  const isEnterprise = isGitHubEnterpriseServer(context.apiUrl);
-  let cluster: Cluster | null = null;
-  return {
-    savedSettings,
-    records: createDeploymentRecordReporter({
-      ...logging,
-      client,
-      cluster: () => cluster,
-      place: deploymentSite,
-      isKnative,
-      isEnterpriseServer: isEnterprise,
-    }),
-    onConnected: (connectedCluster) => {
-      cluster = connectedCluster;
-    },
-    writeStatusPage: async (spec, outcome) => {
-      const { page, clusterName: name, clusters = [] } = settings;
-      if (page === undefined || name === undefined) return outcome;
-      const expectedClusters = clusters.flat();
-      return writeStatusPage(
-        { ...logging, ...page, client, context, cluster, name, expectedClusters, spec, now: now() },
-        outcome,
-      );
-    },
-  };
-};

@@ -37,29 +37,28 @@ const loadConfigFile = ({
   const existingPaths = DEFAULT_CONFIG_PATHS.filter(
     (candidatePath) => readWorkspaceFile(workspace, candidatePath).kind !== 'missing',
   );
-  const [path, spareFile] =
+  const [path, shadowedFile] =
     configInput === undefined
       ? existingPaths
       : [toWorkspaceRelativePath(stripSurroundingQuotes(configInput), workspace)];
   if (path === undefined) return { file: null, issue: null };
+
+  const reject = (message: string) => ({
+    file: null,
+    issue: createConfigFinding('invalid-config-file', getInputPosition('config'), message),
+  });
   const isUserNamedPath = namedPaths.includes(path);
   const pathError = isUserNamedPath ? null : findWorkspacePathProblem(path);
+  if (pathError !== null) return reject(pathError);
+
   const [root, pathInRoot] = isUserNamedPath ? [dirname(path), basename(path)] : [workspace, path];
-  const result =
-    pathError === null ? readWorkspaceFile(root, pathInRoot) : ({ kind: 'refused', why: pathError } as const);
-  if (result.kind === 'read')
-    return {
-      file: { path, text: result.text },
-      issue: null,
-      ...(spareFile === undefined ? {} : { shadowedFile: spareFile }),
-    };
-  const message =
-    result.kind === 'missing'
-      ? describeMissingFile(path, 'Check that the repository is checked out before this step', (candidatePath) =>
-          readWorkspaceFile(workspace, candidatePath),
-        )
-      : result.why;
-  return { file: null, issue: createConfigFinding('invalid-config-file', getInputPosition('config'), message) };
+  const result = readWorkspaceFile(root, pathInRoot);
+  if (result.kind === 'refused') return reject(result.why);
+  if (result.kind === 'missing') {
+    const advice = 'Check that the repository is checked out before this step';
+    return reject(describeMissingFile(path, advice, (candidatePath) => readWorkspaceFile(workspace, candidatePath)));
+  }
+  return { file: { path, text: result.text }, issue: null, ...(shadowedFile === undefined ? {} : { shadowedFile }) };
 };
 
 /** The size limit for `manifest` allows for a whole application, as printed by `kustomize build`. */
@@ -81,9 +80,8 @@ export const ADAPTER_CATALOG: AdapterCatalog = {
  */
 export const loadConfiguration = (run: Invocation): ConfigResult => {
   const nativeResult = loadConfigurationForMode(run, 'own');
-  return 'issues' in nativeResult
-    ? deferControllerDependentErrors(nativeResult, loadConfigurationForMode(run, 'followed'))
-    : nativeResult;
+  if (!isInvalidConfig(nativeResult)) return nativeResult;
+  return deferControllerDependentErrors(nativeResult, loadConfigurationForMode(run, 'followed'));
 };
 
 export const loadConfigurationForMode = (run: Invocation, mode: 'own' | 'followed'): ConfigResult => {
@@ -123,6 +121,23 @@ export const loadConfigurationForMode = (run: Invocation, mode: 'own' | 'followe
   );
 };
 
+/** True if the configuration is valid, and is for `run`, `plan` or `rollback`. */
+export const isReleaseConfig = (config: ConfigResult): config is Extract<ConfigResult, { spec: unknown }> =>
+  'spec' in config;
+
+/** True if the configuration is valid, and is for a control command such as `abort` or `status`. */
+export const isControlConfig = (config: ConfigResult): config is Extract<ConfigResult, { control: unknown }> =>
+  'control' in config;
+
+export const isInvalidConfig = (config: ConfigResult): config is Extract<ConfigResult, { issues: unknown }> =>
+  'issues' in config;
+
+/** Lists the errors of an invalid configuration. The list is empty for a valid one. */
+export const listConfigErrors = (config: ConfigResult): readonly ConfigFinding[] =>
+  isInvalidConfig(config) ? config.issues : [];
+
 /** Returns the spec of the release or control command, or null if the configuration is invalid. */
-export const getParsedSpec = (result: ConfigResult): Spec | ControlSpec | null =>
-  'spec' in result ? result.spec : 'control' in result ? result.control : null;
+export const getParsedSpec = (config: ConfigResult): Spec | ControlSpec | null => {
+  if (isReleaseConfig(config)) return config.spec;
+  return isControlConfig(config) ? config.control : null;
+};

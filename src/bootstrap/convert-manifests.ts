@@ -5,7 +5,7 @@ import type { ConfigResult } from '../config/read.ts';
 import type { Conversions } from '../kube/manifests/read.ts';
 import { createLocalTools } from '../system/tools.ts';
 import { convertRejectedDocuments } from '../whole-release/objects/convert.ts';
-import { loadConfiguration } from './configure.ts';
+import { isControlConfig, loadConfiguration } from './configure.ts';
 import type { Invocation } from './invocation.ts';
 
 /**
@@ -14,11 +14,11 @@ import type { Invocation } from './invocation.ts';
  */
 export const loadConfigurationWithConversions = async (
   run: Invocation,
-): Promise<{ readonly run: Invocation; readonly read: ConfigResult }> => {
+): Promise<{ readonly run: Invocation; readonly config: ConfigResult }> => {
   const unparsedManifests = new Set<string>();
-  const result = loadConfiguration({ ...run, findConversions: (text) => void unparsedManifests.add(text) });
+  const config = loadConfiguration({ ...run, findConversions: (text) => void unparsedManifests.add(text) });
   // A command such as `abort` does not need the manifest, and must not wait for kubectl or Helm.
-  if (unparsedManifests.size === 0 || 'control' in result) return { run, read: result };
+  if (unparsedManifests.size === 0 || isControlConfig(config)) return { run, config };
 
   const { context, environment } = run;
   const workspace = context.workspace ?? process.cwd();
@@ -26,5 +26,5 @@ export const loadConfigurationWithConversions = async (
   const conversions = new Map<string, Conversions>();
   for (const text of unparsedManifests) conversions.set(text, await convertRejectedDocuments(tools, text));
   const runWithConversions: Invocation = { ...run, findConversions: (text) => conversions.get(text) };
-  return { run: runWithConversions, read: loadConfiguration(runWithConversions) };
+  return { run: runWithConversions, config: loadConfiguration(runWithConversions) };
 };

@@ -18,14 +18,13 @@ import {
   connectToCluster,
   createCommandAdapters,
   createCommandHost,
-  createReportingContext,
   generateRandomToken,
-  type ReportingContext,
   type RunIds,
 } from './compose.ts';
-import { getParsedSpec } from './configure.ts';
+import { getParsedSpec, isControlConfig, isReleaseConfig } from './configure.ts';
 import { loadConfigurationWithConversions } from './convert-manifests.ts';
 import type { Invocation } from './invocation.ts';
+import { createReportingContext, type ReportingContext } from './reporting.ts';
 
 export const generateRunIds = (): RunIds => ({ holder: generateRandomToken(), rolloutId: generateRandomToken() });
 
@@ -41,26 +40,31 @@ export const executeInvocation = async (
   invocation: Invocation,
   ids: RunIds = generateRunIds(),
 ): Promise<ExecutionResult> => {
-  const { run, read } = await loadConfigurationWithConversions(invocation);
-  const spec = getParsedSpec(read);
-  const reporting = createReportingContext(run, read.settings, spec, read.allow);
+  const { run, config } = await loadConfigurationWithConversions(invocation);
+  const reporting = createReportingContext(run, config.settings, getParsedSpec(config), config.allow);
   // The `metrics-not-configured` warning is deferred, because it does not apply if Flagger or Argo Rollouts analyses
   // the canary.
-  reporting.earlyWarnings.warn(read.warnings.filter(({ rule }) => rule !== 'metrics-not-configured'));
-  if ('control' in read)
-    return { reporting, spec, result: await runControlCommandAndReply(run, reporting, read.control, ids) };
-  const result =
-    'spec' in read
-      ? await authoriseAndRunRelease(run, reporting, read.spec, ids)
-      : await replyWithRejection(
-          run,
-          reporting,
-          run.inputs.values['command'] ?? 'run',
-          buildInvalidConfigRejection(read.issues),
-        );
-  return { reporting, spec, result };
+  reporting.earlyWarnings.warn(config.warnings.filter(({ rule }) => rule !== 'metrics-not-configured'));
+
+  if (isControlConfig(config)) {
+    const result = await runControlCommandAndReply(run, reporting, config.control, ids);
+    return { reporting, spec: config.control, result };
+  }
+  if (isReleaseConfig(config)) {
+    const result = await authoriseAndRunRelease(run, reporting, config.spec, ids);
+    return { reporting, spec: config.spec, result };
+  }
+  const commandName = run.inputs.values['command'] ?? 'run';
+  const result = await replyWithRejection(run, reporting, commandName, buildInvalidConfigRejection(config.issues));
+  return { reporting, spec: null, result };
 };
 
+type ActorAuthorisation = Awaited<ReturnType<typeof authorizeCommandActor>>;
+
+const isActorAuthorised = (actor: ActorAuthorisation): actor is Extract<ActorAuthorisation, { ok: unknown }> =>
+  'ok' in actor;
+
+/** Checks that this event and its actor may release, connects to the cluster, and runs `run`, `plan` or `rollback`. */
 const authoriseAndRunRelease = async (
   run: Invocation,
   reporting: ReportingContext,
@@ -70,21 +74,28 @@ const authoriseAndRunRelease = async (
   const { github, timeouts } = reporting;
   if (spec.command === 'rollback') {
     const actor = await authorizeCommandActor(run.context, github, spec.command);
-    if (!('ok' in actor))
+    if (!isActorAuthorised(actor))
       return replyWithRejection(run, reporting, spec.command, buildRejection(actor.refused.code, actor.refused.text));
   }
   const context = await timeouts.during(async () =>
     withPullRequest(github, await resolvePullRequestHead(github, run.context)),
   );
-  const denial = spec.command === 'run' ? await findReleaseDenialReason(context, github) : null;
-  if (denial !== null) return toJobResult(buildRejection(denial.code, denial.text));
+  if (spec.command === 'run') {
+    const denial = await findReleaseDenialReason(context, github);
+    if (denial !== null) return toJobResult(buildRejection(denial.code, denial.text));
+  }
+
   const cluster = connectToCluster(run, reporting, ids.holder);
-  if (!cluster.ok && spec.followed?.isKindNamed === false)
-    return toJobResult(buildInvalidConfigRejection(spec.followed.otherwise));
-  if (!cluster.ok) return toJobResult(buildKubeconfigRejection(cluster.problem));
+  if (!cluster.ok) {
+    // Without a cluster, nothing shows that an external controller makes the deferred configuration errors harmless.
+    if (spec.followed?.isKindNamed === false) return toJobResult(buildInvalidConfigRejection(spec.followed.otherwise));
+    return toJobResult(buildKubeconfigRejection(cluster.problem));
+  }
+
   const namespace = spec.namespace ?? cluster.value.defaultNamespace;
   const host = createCommandHost({ ...run, context }, reporting, spec, cluster.value, ids);
-  return runReleaseCommand(host, createCommandAdapters(run, reporting, spec, cluster.value), {
+  const adapters = createCommandAdapters(run, reporting, spec, cluster.value);
+  return runReleaseCommand(host, adapters, {
     spec,
     sourcePermissions: [
       ...listMetricsProviderPermissions(spec.sources),
@@ -146,20 +157,17 @@ const authoriseAndRunControlCommand = async (
 ): Promise<JobResult> => {
   const github = reporting.github && withRateLimitRetry(reporting.github, run.cancelled, run.log.headline);
   const actor = await authorizeCommandActor(run.context, github, spec.command);
-  if (!('ok' in actor)) return toJobResult(buildRejection(actor.refused.code, actor.refused.text));
+  if (!isActorAuthorised(actor)) return toJobResult(buildRejection(actor.refused.code, actor.refused.text));
   onAuthorised();
   const cluster = connectToCluster(run, reporting, ids.holder);
   if (!cluster.ok) return toJobResult(buildKubeconfigRejection(cluster.problem));
   const { by, comment } = actor.ok;
-  return runControlCommand(
-    createCommandHost(run, reporting, spec, cluster.value, ids),
-    createCommandAdapters(run, reporting, spec, cluster.value),
-    spec,
-    {
-      by,
-      commandId: comment?.id ?? ids.rolloutId,
-      rolloutId: comment?.rolloutId ?? null,
-      mayNotSteer: (rollout) => (comment === null ? null : findCommentRolloutMismatch(comment, rollout)),
-    },
-  );
+  const host = createCommandHost(run, reporting, spec, cluster.value, ids);
+  const adapters = createCommandAdapters(run, reporting, spec, cluster.value);
+  return runControlCommand(host, adapters, spec, {
+    by,
+    commandId: comment?.id ?? ids.rolloutId,
+    rolloutId: comment?.rolloutId ?? null,
+    mayNotSteer: (rollout) => (comment === null ? null : findCommentRolloutMismatch(comment, rollout)),
+  });
 };

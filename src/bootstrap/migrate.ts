@@ -19,7 +19,7 @@ import { buildInvalidConfigRejection, buildKubeconfigRejection, buildRejection }
 import { routeKinds } from '../routers/index.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import { connectToCluster, generateRandomToken } from './compose.ts';
-import { ADAPTER_CATALOG, toWorkspaceRelativePath } from './configure.ts';
+import { ADAPTER_CATALOG, isControlConfig, listConfigErrors, toWorkspaceRelativePath } from './configure.ts';
 import { createEarlyWarningLog } from './early-warnings.ts';
 import { readWorkspaceFile } from './files/workspace-file.ts';
 import { listWorkspaceYamlFiles } from './files/workspace-folder.ts';
@@ -43,12 +43,13 @@ const resolveMigrationFiles = (workspace: string, inputPath: string): Result<rea
     ? listWorkspaceYamlFiles(workspace, '.')?.filter((file) => posix.matchesGlob(file, path))
     : listWorkspaceYamlFiles(workspace, path);
   if (yamlFiles?.length) return ok(yamlFiles);
-  const fileResult = yamlFiles === null ? readWorkspaceFile(workspace, path, MAX_SOURCE_FILE_KIB) : null;
-  if (fileResult?.kind === 'read') return ok([path]);
+  if (yamlFiles === null) {
+    const fileResult = readWorkspaceFile(workspace, path, MAX_SOURCE_FILE_KIB);
+    if (fileResult.kind === 'read') return ok([path]);
+    if (fileResult.kind === 'refused') return problem(fileResult.why);
+  }
   return problem(
-    fileResult?.kind === 'refused'
-      ? fileResult.why
-      : `No YAML file found at ${quoteUserValue(path)} in the workspace. Check that the repository is checked out before this step`,
+    `No YAML file found at ${quoteUserValue(path)} in the workspace. Check that the repository is checked out before this step`,
   );
 };
 
@@ -57,19 +58,20 @@ const readMigrationSourcesFromFiles = (
   paths: readonly string[],
 ): Result<MigrationSources, RunOutcome> => {
   const workspace = context.workspace ?? process.cwd();
-  const results = paths.map((path) => resolveMigrationFiles(workspace, path));
-  const issues = results.flatMap((result) => (result.ok ? [] : [buildSourceNotFoundFinding(result.problem)]));
+  const files = new Set<string>();
+  const issues: ConfigFinding[] = [];
+  for (const path of paths) {
+    const result = resolveMigrationFiles(workspace, path);
+    if (result.ok) for (const file of result.value) files.add(file);
+    else issues.push(buildSourceNotFoundFinding(result.problem));
+  }
   if (issues.length > 0) return problem(buildInvalidConfigRejection(issues));
   const readSourceFile = (path: string): SourceReadResult => {
     const fileResult = readWorkspaceFile(workspace, path, MAX_SOURCE_FILE_KIB);
     if (fileResult.kind === 'read') return readSourcesFromFile({ path, text: fileResult.text });
     return { sources: [], skipped: fileResult.kind === 'refused' ? [{ place: path, why: fileResult.why }] : [] };
   };
-  return ok(
-    mergeSourceReadResults(
-      [...new Set(results.flatMap((result) => (result.ok ? result.value : [])))].map(readSourceFile),
-    ),
-  );
+  return ok(mergeSourceReadResults([...files].map(readSourceFile)));
 };
 
 const connectAndReadMigrationSources = async (
@@ -87,11 +89,9 @@ const connectAndReadMigrationSources = async (
     run.cancelled,
   );
   if (sources.kind === 'ok') return ok(sources.value);
-  return problem(
-    sources.kind === 'forbidden'
-      ? buildRejection('forbidden', `${sources.message}. \`migrate\` needs the \`list\` permission on these resources`)
-      : buildRejection('cluster-unreachable', sources.message),
-  );
+  if (sources.kind !== 'forbidden') return problem(buildRejection('cluster-unreachable', sources.message));
+  const text = `${sources.message}. \`migrate\` needs the \`list\` permission on these resources`;
+  return problem(buildRejection('forbidden', text));
 };
 
 /**
@@ -108,7 +108,7 @@ export const runMigrateCommand = async (run: Invocation): Promise<Result<Migrati
   // out all others.
   const config = parseConfigToSpec({ inputs: values, unknownInputs: unknown, file: null }, ADAPTER_CATALOG);
   for (const warning of config.warnings) run.log.warning(formatFindingWithPosition(warning));
-  if (!('control' in config)) return problem(buildInvalidConfigRejection('issues' in config ? config.issues : []));
+  if (!isControlConfig(config)) return problem(buildInvalidConfigRejection(listConfigErrors(config)));
   const { namespace, deployment } = config.control;
   const paths = splitOnCommasAndLines(createInputTree('from', values['from']?.trim() || '.')).map(({ text }) => text);
   const readsCluster = paths.join().toLowerCase() === CLUSTER_SOURCE;
@@ -124,7 +124,10 @@ export const runMigrateCommand = async (run: Invocation): Promise<Result<Migrati
   };
   const translation = convertAllReleases(sources.value, options);
   if (translation.migrations.length > 0) return ok(translation);
-  const filterText = `${deployment === null ? '' : ` for ${quoteUserValue(deployment)}`}${options.namespace === null ? '' : ` in ${quoteUserValue(options.namespace)}`}`;
+
+  let filterText = '';
+  if (deployment !== null) filterText += ` for ${quoteUserValue(deployment)}`;
+  if (options.namespace !== null) filterText += ` in ${quoteUserValue(options.namespace)}`;
   const advice = readsCluster
     ? "Use `namespace: '*'` to search all namespaces"
     : 'Set `from` to other files, or to `cluster`';
@@ -139,12 +142,8 @@ export const runMigrateCommand = async (run: Invocation): Promise<Result<Migrati
   );
 };
 
-export const toMigrationOutcome = (translation: Result<MigrationResult, RunOutcome>): RunOutcome =>
-  translation.ok
-    ? {
-        kind: 'accepted',
-        reason: { code: 'translated', text: formatMigrationHeadline(translation.value), metric: null },
-        rollouts: [],
-        failed: false,
-      }
-    : translation.problem;
+export const toMigrationOutcome = (translation: Result<MigrationResult, RunOutcome>): RunOutcome => {
+  if (!translation.ok) return translation.problem;
+  const text = formatMigrationHeadline(translation.value);
+  return { kind: 'accepted', reason: { code: 'translated', text, metric: null }, rollouts: [], failed: false };
+};

@@ -1,6 +1,6 @@
 // Prints a run's outcome, either as the report in plain text or as the `result` output in JSON.
 
-import type { ReportingContext } from '../bootstrap/compose.ts';
+import type { ReportingContext } from '../bootstrap/reporting.ts';
 import { findInputDefinition } from '../config/inputs/inputs.ts';
 import type { Finding } from '../findings/finding.ts';
 import { createJobSummaryWriter } from '../github/reporters.ts';
@@ -50,9 +50,11 @@ export const formatTerminalReport = (
   const text = markdownToPlainText(
     rewordMessageForCli(renderReportDocument({ ...report, sections }, 'unfolded', SUMMARY_SIZE_LIMIT), name),
   );
-  const hiddenTitles = report.sections.flatMap((section) =>
-    section.title === null || sections.includes(section) ? [] : inlineTextToPlain(section.title),
-  );
+  const hiddenTitles = report.sections
+    .filter((section) => !sections.includes(section))
+    .map(({ title }) => title)
+    .filter((title) => title !== null)
+    .map((title) => inlineTextToPlain(title));
   const canRepeat = runResult.outcome.kind !== 'finished';
   return hiddenTitles.length > 0 && canRepeat ? `${text}\n\n--verbose also prints: ${hiddenTitles.join(', ')}` : text;
 };
@@ -78,5 +80,6 @@ export const saveFullReport = async (
 export const printOutcome = (cli: CliContext, runResult: JobResult, reporting?: ReportingContext): void => {
   const { out, err } = cli.terminal;
   if (isJsonOutput(cli)) out(toLogSafeJson(buildResultJson(runResult, reporting), 2));
-  else (runResult.outcome.kind === 'rejected' ? err : out)(formatTerminalReport(cli, runResult, reporting));
+  else if (runResult.outcome.kind === 'rejected') err(formatTerminalReport(cli, runResult, reporting));
+  else out(formatTerminalReport(cli, runResult, reporting));
 };

@@ -14,7 +14,7 @@ import {
 } from '../kube/objects/objects.ts';
 import { formatRoleYaml } from '../kube/objects/rbac.ts';
 import { describeApplicationChanges } from '../model/application.ts';
-import type { FirstRelease } from '../model/outcome.ts';
+import type { FirstRelease, RunOutcome } from '../model/outcome.ts';
 import type { Reason } from '../model/reason.ts';
 import { buildRejectionFromFindings } from '../model/rejection.ts';
 import type { Spec } from '../model/spec.ts';
@@ -24,6 +24,7 @@ import type { JobDependencies } from '../rollout/reconciler/context.ts';
 import { runWhileHoldingLease } from '../rollout/reconciler/lease.ts';
 import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
+import { type Ms, ok, problem, type Result } from '../util/units.ts';
 import type { Application } from '../whole-release/application.ts';
 import { applyWithoutCanary } from '../whole-release/direct.ts';
 import { buildCreateObjectRequest } from '../whole-release/objects/apply.ts';
@@ -53,30 +54,39 @@ const createApplicationLogger =
  * Loads the Helm chart or the manifests, and adds their digest to the spec. The digest identifies whether an open
  * rollout is the same release.
  */
-export const loadApplication = async (input: ApplicationInput, namespace: string): Promise<Spec | JobResult> => {
+export const loadApplication = async (input: ApplicationInput, namespace: string): Promise<Result<Spec, JobResult>> => {
   const { spec, files } = input;
-  if (spec.application === undefined) return spec;
+  if (spec.application === undefined) return ok(spec);
   const subject = { namespace, deployment: spec.deployment, images: spec.images.map(({ image }) => image) };
+  const reject = (findings: readonly Finding[]) => problem(toJobResult(buildRejectionFromFindings(findings, subject)));
+
   const helm = files.helm(namespace);
-  const helmNamespace = helm?.ok ? helm.value.command.namespace : null;
-  if (helmNamespace !== null && helmNamespace !== namespace) {
-    const message = `\`helm\` is for the namespace ${helmNamespace}, and \`namespace\` is ${namespace}`;
-    return toJobResult(
-      buildRejectionFromFindings([createFinding('helm-arguments', 'helm', message, 'Remove one of them')], subject),
-    );
+  if (helm?.ok) {
+    const helmNamespace = helm.value.command.namespace;
+    if (helmNamespace !== null && helmNamespace !== namespace) {
+      const message = `\`helm\` is for the namespace ${helmNamespace}, and \`namespace\` is ${namespace}`;
+      return reject([createFinding('helm-arguments', 'helm', message, 'Remove one of them')]);
+    }
+    const rejection = await recoverPendingHelmRelease(input, helm.value, subject);
+    if (rejection !== null) return problem(rejection);
   }
-  const earlyResult = helm?.ok ? await recoverPendingHelmRelease(input, helm.value, subject) : null;
-  if (earlyResult !== null || spec.command === 'rollback') return earlyResult ?? { ...spec, namespace };
-  const history = helm?.ok ? await helm.value.history() : null;
-  if (history?.ok === false) return toJobResult(buildRejectionFromFindings([history.problem], subject));
-  // Reading the deployed revision registers its secrets for masking, because Helm's error may quote a value that
-  // `--reuse-values` takes from it.
-  const deployedRevision = history?.value.findLast(({ status }) => status === 'deployed');
-  if (helm?.ok && deployedRevision !== undefined) await files.revision(helm.value, deployedRevision.number);
-  const source = await files.source(namespace, history?.value.length === 0, subject.images);
-  if (!source.ok) return toJobResult(buildRejectionFromFindings(source.problem, subject));
+  if (spec.command === 'rollback') return ok({ ...spec, namespace });
+
+  let isFirstInstall = false;
+  if (helm?.ok) {
+    const history = await helm.value.history();
+    if (!history.ok) return reject([history.problem]);
+    isFirstInstall = history.value.length === 0;
+    // Reading the deployed revision registers its secrets for masking, because Helm's error may quote a value that
+    // `--reuse-values` takes from it.
+    const deployedRevision = history.value.findLast(({ status }) => status === 'deployed');
+    if (deployedRevision !== undefined) await files.revision(helm.value, deployedRevision.number);
+  }
+  const source = await files.source(namespace, isFirstInstall, subject.images);
+  if (!source.ok) return reject(source.problem);
   const { digest, earlierDigest } = source.value;
-  return { ...spec, namespace, application: { ...spec.application, digest, ...(earlierDigest && { earlierDigest }) } };
+  const application = { ...spec.application, digest, ...(earlierDigest && { earlierDigest }) };
+  return ok({ ...spec, namespace, application });
 };
 
 /**
@@ -95,10 +105,12 @@ export const findOtherDeployments = async (
   }
   const history = await helm.value.history();
   const latestRevision = history.ok ? history.value.at(-1) : undefined;
-  const revision = latestRevision && (await files.revision(helm.value, latestRevision.number));
-  return revision?.ok ? listOtherDeployments(revision.value.objects, namespace, spec.deployment) : [];
+  if (latestRevision === undefined) return [];
+  const revision = await files.revision(helm.value, latestRevision.number);
+  return revision.ok ? listOtherDeployments(revision.value.objects, namespace, spec.deployment) : [];
 };
 
+/** The plan for an application release that needs no canary: a first install, or one that leaves stable's pods alone. */
 export interface DirectReleasePlan {
   readonly kind: 'direct';
   readonly planned: ApplicationPlan;
@@ -134,10 +146,11 @@ export const runApplicationPreflight = async <Input extends ApplicationInput>(
     return runPreflight(input);
   const ref = createObjectRef(DEPLOYMENT, namespace, spec.deployment);
   const stableResult = await cluster.read(ref, signal);
-  if (stableResult.kind !== 'ok' && stableResult.kind !== 'missing')
-    return spec.application === undefined
-      ? runPreflight(input)
-      : { kind: 'rejected', findings: [toApiErrorFinding(stableResult, formatObjectRef(ref), cluster.server)] };
+  if (stableResult.kind !== 'ok' && stableResult.kind !== 'missing') {
+    if (spec.application === undefined) return runPreflight(input);
+    return { kind: 'rejected', findings: [toApiErrorFinding(stableResult, formatObjectRef(ref), cluster.server)] };
+  }
+
   const stable = stableResult.kind === 'ok' ? stableResult.value : null;
   const planning: PlanningContext = { application: input.files, spec, namespace, rolloutId, stable, signal };
   const planResult = await planApplication(
@@ -150,17 +163,22 @@ export const runApplicationPreflight = async <Input extends ApplicationInput>(
     ...planResult.value,
     warnings: withoutAllowedWarnings(planResult.value.warnings, spec.surroundings.allow),
   };
+
+  let preflightResult: PreflightResult = { kind: 'unchanged', left: applicationPlan.warnings };
   const specForCanary = buildCanarySpec(planning, applicationPlan);
-  const preflightResult: PreflightResult =
-    specForCanary === null
-      ? { kind: 'unchanged', left: applicationPlan.warnings }
-      : await runPreflight({ ...input, spec: specForCanary, cluster: overlayPlannedObjects(cluster, applicationPlan) });
-  if (applicationPlan.plan.via === 'helm' && spec.command !== 'plan' && preflightResult.kind !== 'rejected')
-    await repairFieldManagers(cluster, applicationPlan.items, createApplicationLogger(input));
-  if (preflightResult.kind === 'ready' && spec.command !== 'plan')
-    describeApplicationChanges(applicationPlan.plan).forEach(createApplicationLogger(input));
+  if (specForCanary !== null) {
+    const plannedCluster = overlayPlannedObjects(cluster, applicationPlan);
+    preflightResult = await runPreflight({ ...input, spec: specForCanary, cluster: plannedCluster });
+  }
+  if (spec.command !== 'plan' && preflightResult.kind !== 'rejected') {
+    const log = createApplicationLogger(input);
+    if (applicationPlan.plan.via === 'helm') await repairFieldManagers(cluster, applicationPlan.items, log);
+    if (preflightResult.kind === 'ready')
+      for (const line of describeApplicationChanges(applicationPlan.plan)) log(line);
+  }
   if (preflightResult.kind !== 'unchanged')
     return addApplicationToPreflight(preflightResult, planning, applicationPlan);
+
   const movingTagWarnings = withoutAllowedWarnings(
     applicationPlan.plan.isFirst ? [] : checkMovingTags(applicationPlan.main),
     spec.surroundings.allow,
@@ -173,87 +191,105 @@ export const runApplicationPreflight = async <Input extends ApplicationInput>(
   };
 };
 
-/** The lock is stored in the namespace, so a first install creates the namespace before anything else. */
-const createNamespaceIfRequested = async (
-  { cluster, files }: ApplicationInput,
-  context: TaskContext,
-): Promise<void> => {
-  const { namespace } = context.stable;
-  const ref = createObjectRef(NAMESPACE, '', namespace);
-  const helm = files.helm(namespace);
-  const namespaceChange = context.plan.changes.find(
-    (change) => change.action === 'create' && change.ref.kind === ref.kind && change.ref.name === namespace,
-  );
-  if (namespaceChange !== undefined) await buildCreateBeforeCanaryTask(context, namespaceChange).run(0);
-  else if (
-    helm?.ok &&
-    helm.value.command.has('--create-namespace') &&
-    (await cluster.read(ref, createApiTimeoutSignal())).kind === 'missing'
-  ) {
-    const object = { apiVersion: 'v1', kind: ref.kind, metadata: { name: namespace, labels: { name: namespace } } };
-    await cluster.send(buildCreateObjectRequest(ref, object), { dryRun: false, signal: createApiTimeoutSignal() });
-  }
-};
-
-export const runReleaseWithoutCanary = async (
+const buildDirectTaskContext = (
   input: ApplicationInput,
   { planned }: DirectReleasePlan,
   namespace: string,
-  acquireLock: () => Promise<{ readonly token: string } | { readonly ended: JobResult }>,
-): Promise<JobResult> => {
-  const { spec, clock, rolloutId, cancelled } = input;
-  const { plan, main, permissions } = planned;
-  const subject = {
-    namespace,
-    deployment: spec.deployment,
-    images: [...new Set([...spec.images, ...listWorkloadImages(main)].map(({ image }) => image))],
-  };
-  const explanation = plan.isFirst
+): TaskContext => ({
+  application: input.files,
+  plan: planned.plan,
+  stable: createObjectRef(DEPLOYMENT, namespace, input.spec.deployment),
+  rolloutId: input.rolloutId,
+  readyMs: input.spec.readyTimeoutMs,
+  rollout: null,
+  log: createApplicationLogger(input),
+});
+
+/** Creates the namespace if it is among the application's new objects, or if `helm` has `--create-namespace`. */
+export const createNamespaceIfRequested = async (
+  input: ApplicationInput,
+  release: DirectReleasePlan,
+  namespace: string,
+): Promise<void> => {
+  const { cluster, files } = input;
+  const ref = createObjectRef(NAMESPACE, '', namespace);
+  const helm = files.helm(namespace);
+  const namespaceChange = release.planned.plan.changes.find(
+    (change) => change.action === 'create' && change.ref.kind === ref.kind && change.ref.name === namespace,
+  );
+  if (namespaceChange !== undefined) {
+    await buildCreateBeforeCanaryTask(buildDirectTaskContext(input, release, namespace), namespaceChange).run(0);
+    return;
+  }
+  if (!helm?.ok || !helm.value.command.has('--create-namespace')) return;
+  const liveNamespace = await cluster.read(ref, createApiTimeoutSignal());
+  if (liveNamespace.kind !== 'missing') return;
+  const object = { apiVersion: 'v1', kind: ref.kind, metadata: { name: namespace, labels: { name: namespace } } };
+  await cluster.send(buildCreateObjectRequest(ref, object), { dryRun: false, signal: createApiTimeoutSignal() });
+};
+
+const explainWhyNoCanary = ({ plan }: ApplicationPlan): string =>
+  plan.isFirst
     ? 'This is the first release, so there is no stable to compare a canary with'
     : "Stable's pods do not change, so there is nothing for a canary to test";
-  const startedAt = clock.now();
+
+const buildDirectReleaseOutcome = (
+  { spec, rolloutId }: ApplicationInput,
+  { plan, main }: ApplicationPlan,
+  namespace: string,
+  { status, reason, times, findings, role }: Pick<FirstRelease, 'status' | 'reason' | 'times' | 'findings' | 'role'>,
+): RunOutcome => {
+  const images = [...new Set([...spec.images, ...listWorkloadImages(main)].map(({ image }) => image))];
+  const subject = { namespace, deployment: spec.deployment, images };
+  return { kind: 'first-release', status, reason, subject, rolloutId, times, findings, role, application: plan };
+};
+
+/** Builds the outcome of `command: plan` for a release that needs no canary. */
+export const buildDirectPlanOutcome = (
+  input: ApplicationInput,
+  { planned }: DirectReleasePlan,
+  namespace: string,
+): RunOutcome =>
+  buildDirectReleaseOutcome(input, planned, namespace, {
+    status: 'planned',
+    reason: { code: 'planned', text: explainWhyNoCanary(planned), metric: null },
+    times: null,
+    findings: planned.warnings,
+    role: formatRoleYaml(planned.permissions, namespace),
+  });
+
+/** Applies all of the application's changes at once. The caller must hold the lock, which this function releases. */
+export const runReleaseWithoutCanary = async (
+  input: ApplicationInput,
+  release: DirectReleasePlan,
+  namespace: string,
+  startedAt: Ms,
+): Promise<JobResult> => {
+  const { spec, clock, cancelled } = input;
+  const { planned } = release;
+  const context = buildDirectTaskContext(input, release, namespace);
+  const logWarning = createApplicationLogger(input, 'warning');
+  const explanation = explainWhyNoCanary(planned);
+  for (const line of [explanation, ...describeApplicationChanges(planned.plan)]) context.log(line);
+  for (const warning of planned.warnings) logWarning(formatWarningText(warning));
+
   const findings = [...planned.warnings];
-  const buildReleaseResult = (status: FirstRelease['status'], reason: Reason): JobResult => {
-    const isPlan = status === 'planned';
-    const times = isPlan ? null : { startedAt, finishedAt: clock.now() };
-    return toJobResult({
-      kind: 'first-release',
-      status,
-      reason,
-      subject,
-      rolloutId,
-      times,
-      findings,
-      role: isPlan ? formatRoleYaml(permissions, namespace) : null,
-      application: plan,
-    });
-  };
-  if (spec.command === 'plan')
-    return buildReleaseResult('planned', { code: 'planned', text: explanation, metric: null });
-  const stable = createObjectRef(DEPLOYMENT, namespace, spec.deployment);
-  const context: TaskContext = {
-    application: input.files,
-    plan,
-    stable,
-    rolloutId,
-    readyMs: spec.readyTimeoutMs,
-    rollout: null,
-    log: createApplicationLogger(input),
-  };
-  if (plan.isFirst) await createNamespaceIfRequested(input, context);
-  const lockResult = await acquireLock();
-  if ('ended' in lockResult) return lockResult.ended;
-  [explanation, ...describeApplicationChanges(plan)].forEach(context.log);
-  planned.warnings.map(formatWarningText).forEach(createApplicationLogger(input, 'warning'));
   const reportLeftOver = (note: string): void => {
     const [message = '', ...command] = note.split('\n');
-    findings.push(createFinding('application-left-over', plan.via, message, command.join('\n') || null));
-    createApplicationLogger(input, 'warning')(note);
+    findings.push(createFinding('application-left-over', planned.plan.via, message, command.join('\n') || null));
+    logWarning(note);
   };
   const failure = await runWhileHoldingLease(input, (lockLoss) =>
     applyWithoutCanary(context, { cancelled, lockLoss, timeoutMs: spec.timeoutMs, warn: reportLeftOver }),
   );
-  if (failure === null) return buildReleaseResult('promoted', { code: 'completed', text: explanation, metric: null });
-  const { reason, isRolledBack } = failure;
-  return buildReleaseResult(!isRolledBack ? 'halted' : reason.code === 'cancelled' ? 'aborted' : 'rolled-back', reason);
+
+  const finish = (status: FirstRelease['status'], reason: Reason): JobResult => {
+    const times = { startedAt, finishedAt: clock.now() };
+    return toJobResult(
+      buildDirectReleaseOutcome(input, planned, namespace, { status, reason, times, findings, role: null }),
+    );
+  };
+  if (failure === null) return finish('promoted', { code: 'completed', text: explanation, metric: null });
+  if (!failure.isRolledBack) return finish('halted', failure.reason);
+  return finish(failure.reason.code === 'cancelled' ? 'aborted' : 'rolled-back', failure.reason);
 };

@@ -1,3 +1,5 @@
+// Implements the commands `pause`, `resume`, `promote` and `abort`.
+
 import { describeMissingProviderInputs } from '../analysis/providers/planned-buckets.ts';
 import {
   buildStepCommandId,
@@ -5,7 +7,7 @@ import {
   type RolloutCommand,
   wasCommandSentByEarlierAttempt,
 } from '../model/command.ts';
-import type { ReleaseSubject, RolloutEntry } from '../model/outcome.ts';
+import type { ReleaseSubject } from '../model/outcome.ts';
 import { buildRejection, buildRejectionFromFindings } from '../model/rejection.ts';
 import type { Rollout } from '../model/rollout.ts';
 import {
@@ -17,8 +19,9 @@ import {
   type RunAttempt,
 } from '../model/run-order.ts';
 import type { ControlSpec } from '../model/spec.ts';
+import type { CallProblem } from '../ports/cluster.ts';
 import type { CommandSender } from '../ports/host.ts';
-import type { ListOpenRollouts, OpenRollout, SavedRollout, StateStore } from '../ports/state-store.ts';
+import type { ListOpenRollouts, OpenRollout, StateStore } from '../ports/state-store.ts';
 import { findCommandRejection, formatCommandRejection } from '../rollout/machine/commands.ts';
 import { findUntilGateProblem } from '../rollout/machine/gates.ts';
 import { getFailedCanaryExpiry } from '../rollout/machine/held-canary.ts';
@@ -46,64 +49,17 @@ export interface ControlInput extends JobDependencies, CommandSender {
 
 const STATE_LOAD_TIMEOUT_MS = 30_000;
 
-/**
- * Implements `command: status`, which lists each open rollout's saved state and the run that controls it. It writes
- * nothing.
- */
-export const runStatusCommand = async (input: ControlInput): Promise<JobResult> => {
-  const targetsResult = await listTargetRollouts(input);
-  if ('outcome' in targetsResult) return targetsResult;
-  const entries = await Promise.all(targetsResult.targets.map((target) => loadRolloutEntry(input, target)));
-  const rollouts = entries.filter((entry) => entry !== null);
-  const countText = rollouts.length === 1 ? '1 rollout is' : `${rollouts.length} rollouts are`;
-  const text = rollouts.length === 0 ? 'No rollout is in progress' : `${countText} in progress`;
-  return toJobResult({ kind: 'accepted', reason: { code: 'listed', text, metric: null }, rollouts, failed: false });
-};
-
-/**
- * Lists the rollouts that `status` and `sweep` apply to: one Deployment's, those in a namespace, or those in all
- * namespaces.
- */
-export const listTargetRollouts = async (
-  input: ControlInput,
-): Promise<{ readonly targets: readonly OpenRollout[] } | JobResult> => {
-  const { deployment } = input.spec;
-  const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
-  if (deployment !== null) return { targets: [{ namespace, deployment }] };
-  const listResult = await input.listOpen(
-    namespace === '*' ? null : namespace,
-    AbortSignal.timeout(STATE_LOAD_TIMEOUT_MS),
-  );
-  if (listResult.kind === 'ok') return { targets: listResult.value };
-  const where = namespace === '*' ? 'ConfigMaps in all namespaces' : `ConfigMaps in ${namespace}`;
-  return toJobResult(
-    buildRejectionFromFindings(
-      [toApiErrorFinding(listResult, where, input.cluster.server)],
-      buildControlSubject(input),
-    ),
-  );
-};
-
-/** Loads the status entry for one Deployment's rollout. Returns null if the Deployment has no open rollout. */
-export const loadRolloutEntry = async (input: ControlInput, target: OpenRollout): Promise<RolloutEntry | null> => {
-  const state = await input.storeOf(target).load(AbortSignal.timeout(STATE_LOAD_TIMEOUT_MS));
-  if (state.kind === 'none') return null;
-  const entry = { ...target, rollout: null, lock: 'free', runUrl: null, note: null, failed: false } as const;
-  if (state.kind === 'failed') return { ...entry, note: state.problem.message, failed: true };
-  const { saved, lock } = state;
-  const entryWithLock = { ...entry, lock: lock === null ? 'free' : 'held', runUrl: lock?.runUrl ?? null } as const;
-  return saved.kind === 'rollout'
-    ? { ...entryWithLock, rollout: saved.rollout, runUrl: entryWithLock.runUrl ?? saved.rollout.plan.run.url }
-    : { ...entryWithLock, note: `Its state is unusable: ${saved.why}`, failed: true };
-};
-
 const buildControlSubject = ({ spec, cluster }: ControlInput): ReleaseSubject => ({
   namespace: spec.namespace ?? cluster.defaultNamespace,
   deployment: spec.deployment ?? '',
   images: [],
 });
 
-// The rest of this file implements the commands `pause`, `resume`, `promote` and `abort`.
+/** Rejects a command because the API request for `where` failed. */
+export const rejectCommandForApiError = (input: ControlInput, error: CallProblem, where: string): JobResult => {
+  const finding = toApiErrorFinding(error, where, input.cluster.server);
+  return toJobResult(buildRejectionFromFindings([finding], buildControlSubject(input)));
+};
 
 interface CommandContext {
   readonly input: ControlInput;
@@ -132,34 +88,40 @@ export const sendRolloutCommand = async (
   const commandContext: CommandContext = { input, name, run, target, store: input.storeOf(target) };
   const state = await commandContext.store.load(AbortSignal.timeout(STATE_LOAD_TIMEOUT_MS));
   if (state.kind === 'failed') {
-    const externalResult = state.problem.kind === 'forbidden' ? await sendToExternalController() : null;
-    return (
-      externalResult ??
-      toJobResult(
-        buildRejectionFromFindings(
-          [toApiErrorFinding(state.problem, 'the rollout', input.cluster.server)],
-          buildControlSubject(input),
-        ),
-      )
-    );
+    if (state.problem.kind === 'forbidden') {
+      const externalResult = await sendToExternalController();
+      if (externalResult !== null) return externalResult;
+    }
+    return rejectCommandForApiError(input, state.problem, 'the rollout');
   }
-  const rollout = state.kind === 'open' && state.saved.kind === 'rollout' ? state.saved.rollout : null;
-  const isOfOtherRun = rollout !== null && isRolloutOfAnotherRun(commandContext, rollout);
-  if (
-    (isOfOtherRun || (state.kind === 'none' && isWorkflowRerun(run))) &&
-    (await wasReleaseAlreadyPromoted(commandContext))
-  )
+
+  if (state.kind === 'none') {
+    if (isWorkflowRerun(run) && (await wasReleaseAlreadyPromoted(commandContext)))
+      return buildAlreadyPromotedResult(commandContext);
+    const externalResult = await sendToExternalController();
+    return externalResult ?? rejectCommand(input, 'no-rollout', formatNoRolloutMessage(target));
+  }
+
+  const refuse = (reason: string): JobResult => rejectCommand(input, 'command-refused', formatCommandRejection(reason));
+  if (state.saved.kind === 'unreadable') return refuse(`the rollout state is unusable: ${state.saved.why}`);
+  const { rollout } = state.saved;
+  if (isRolloutOfAnotherRun(commandContext, rollout) && (await wasReleaseAlreadyPromoted(commandContext)))
     return buildAlreadyPromotedResult(commandContext);
-  if (state.kind === 'none')
-    return (await sendToExternalController()) ?? rejectCommand(input, 'no-rollout', formatNoRolloutMessage(target));
-  if (rollout !== null && state.lock !== null && wasCommandSentByEarlierAttempt(rollout, name, run))
-    return takeOverAndApplyCommand(commandContext);
-  const rejectionReason = findCommandRejectionReason(commandContext, state.saved, state.lock !== null);
-  if (rejectionReason !== null) return rejectCommand(input, 'command-refused', formatCommandRejection(rejectionReason));
-  const continuesRollout = rollout !== null && state.lock === null && (name === 'resume' || name === 'promote');
-  const missingInputs = continuesRollout ? await input.application?.lacks(rollout) : null;
-  if (missingInputs != null) return rejectCommand(input, 'command-refused', missingInputs);
-  return state.lock === null ? takeOverAndApplyCommand(commandContext) : passCommandToLockHolder(commandContext);
+
+  if (state.lock !== null) {
+    if (wasCommandSentByEarlierAttempt(rollout, name, run)) return takeOverAndApplyCommand(commandContext);
+    const rejectionReason = findHandOverRejectionReason(commandContext, rollout);
+    if (rejectionReason !== null) return refuse(rejectionReason);
+    return passCommandToLockHolder(commandContext);
+  }
+
+  const rejectionReason = findTakeoverRejectionReason(commandContext, rollout);
+  if (rejectionReason !== null) return refuse(rejectionReason);
+  if (name === 'resume' || name === 'promote') {
+    const missingInputs = await input.application?.lacks(rollout);
+    if (missingInputs != null) return rejectCommand(input, 'command-refused', missingInputs);
+  }
+  return takeOverAndApplyCommand(commandContext);
 };
 
 /**
@@ -202,23 +164,15 @@ const formatNoRolloutMessage = ({ namespace, deployment }: OpenRollout): string 
   `No rollout of ${namespace}/${deployment} is in progress. To undo a promoted release, run \`command: rollback\``;
 
 /**
- * Validates a command without writing anything. If the lock is held, checks on the rollout's progress are skipped,
- * because the holder's state is newer than the saved one.
+ * Returns the reason why the command cannot be passed to the run that holds the lock, or null if it can. The rollout's
+ * progress is not checked, because the holder's state is newer than the saved one.
  */
-const findCommandRejectionReason = (
-  commandContext: CommandContext,
-  saved: SavedRollout,
-  isHeld: boolean,
-): string | null => {
-  if (saved.kind === 'unreadable') return `the rollout state is unusable: ${saved.why}`;
-  if (!isHeld) return findTakeoverRejectionReason(commandContext, saved.rollout);
+const findHandOverRejectionReason = (commandContext: CommandContext, rollout: Rollout): string | null => {
   const { mayNotSteer, spec } = commandContext.input;
-  const untilMessage = 'another run controls the rollout, and `until` applies only to the job that controls it';
-  return (
-    explainRolloutOfAnotherRun(commandContext, saved.rollout) ??
-    mayNotSteer(saved.rollout) ??
-    (spec.until === null ? null : untilMessage)
-  );
+  const rejectionReason = explainRolloutOfAnotherRun(commandContext, rollout) ?? mayNotSteer(rollout);
+  if (rejectionReason !== null) return rejectionReason;
+  if (spec.until === null) return null;
+  return 'another run controls the rollout, and `until` applies only to the job that controls it';
 };
 
 /** Returns the reason why this job cannot take over the rollout and carry out its command, or null if it can. */
@@ -232,24 +186,27 @@ const findTakeoverRejectionReason = (commandContext: CommandContext, rollout: Ro
   if (rejectionReason !== null) return rejectionReason;
   if (getFailedCanaryExpiry(rollout) !== null && name !== 'abort')
     return 'the canary failed and is kept for debugging. Re-run the release job to retry, or run `command: abort` to delete it';
-  const continuesRollout = name === 'resume' || name === 'promote';
-  const providerName = continuesRollout ? describeMissingProviderInputs(rollout.plan, input.spec.sources.store) : null;
-  if (providerName !== null)
-    return `no run controls this rollout, so this job must take over, and its metrics need ${providerName}`;
-  const missingInputs = continuesRollout ? findMissingMetricInputs(input.source, rollout.plan.metrics) : null;
-  if (missingInputs !== null)
-    return `no run controls this rollout, so this job must take over, and its metrics need ${missingInputs}`;
-  const { load } = rollout.plan;
-  const missingLoadInput =
-    continuesRollout && load !== undefined && rollout.committedAt === null ? input.load?.lacks(load) : null;
-  if (missingLoadInput != null)
-    return `no run controls this rollout, so this job must take over, and it needs ${missingLoadInput}`;
+  if (name === 'resume' || name === 'promote') {
+    const missingInputs = describeInputsMissingForTakeover(input, rollout);
+    if (missingInputs !== null) return `no run controls this rollout, so this job must take over, and ${missingInputs}`;
+  }
   // A rollback that halted is retried by sending `abort` again.
   if (isRepeat || isAbortOfHaltedRollback(rollout, name)) return null;
-  return (
-    findCommandRejection(reopenSavedRollout(rollout, null, input.clock.now()), buildRolloutCommand(input, name)) ??
-    (name === 'resume' ? findMissingJobManifest(input, rollout) : null)
-  );
+  const reopenedRollout = reopenSavedRollout(rollout, null, input.clock.now());
+  const commandRejection = findCommandRejection(reopenedRollout, buildRolloutCommand(input, name));
+  if (commandRejection !== null) return commandRejection;
+  return name === 'resume' ? findMissingJobManifest(input, rollout) : null;
+};
+
+/** Names the inputs that this job lacks to continue the rollout's metrics or load. Returns null if it has them all. */
+const describeInputsMissingForTakeover = (input: ControlInput, { plan, committedAt }: Rollout): string | null => {
+  const metricInputs =
+    describeMissingProviderInputs(plan, input.spec.sources.store) ??
+    findMissingMetricInputs(input.source, plan.metrics);
+  if (metricInputs !== null) return `its metrics need ${metricInputs}`;
+  if (plan.load === undefined || committedAt !== null) return null;
+  const loadInput = input.load?.lacks(plan.load);
+  return loadInput == null ? null : `it needs ${loadInput}`;
 };
 
 const isAbortOfHaltedRollback = ({ phase, reopensAs, undoes }: Rollout, name: CommandName): boolean =>
@@ -288,13 +245,7 @@ const passCommandToLockHolder = async (commandContext: CommandContext): Promise<
   const handOverResult = await store.submitCommand(command, AbortSignal.timeout(HAND_OVER_TIMEOUT_MS));
   if (handOverResult.kind === 'missing')
     return rejectCommand(input, 'no-rollout', formatNoRolloutMessage(commandContext.target));
-  if (handOverResult.kind !== 'ok')
-    return toJobResult(
-      buildRejectionFromFindings(
-        [toApiErrorFinding(handOverResult, 'the command', input.cluster.server)],
-        buildControlSubject(input),
-      ),
-    );
+  if (handOverResult.kind !== 'ok') return rejectCommandForApiError(input, handOverResult, 'the command');
   const giveUpAt = input.clock.now() + COMMAND_TIMEOUT_MS;
   while (input.clock.now() < giveUpAt && !input.cancelled.aborted) {
     const response = await waitForHolderResponse(commandContext, input.clock.now() + HOLDER_RESPONSE_TIMEOUT_MS);
@@ -327,14 +278,12 @@ const waitForHolderResponse = async (commandContext: CommandContext, until: Ms):
       );
     const rollout = state.kind === 'open' && state.saved.kind === 'rollout' ? state.saved.rollout : null;
     const commandRecord = rollout?.asked.find(({ id }) => id === input.commandId);
-    if (commandRecord !== undefined && rollout !== null)
-      return commandRecord.refused === null
-        ? buildCommandAcceptedResult(
-            commandContext,
-            rollout,
-            'The run that controls the rollout has applied the command',
-          )
-        : rejectCommand(input, 'command-refused', formatCommandRejection(commandRecord.refused));
+    if (commandRecord !== undefined) {
+      if (commandRecord.refused !== null)
+        return rejectCommand(input, 'command-refused', formatCommandRejection(commandRecord.refused));
+      const text = 'The run that controls the rollout has applied the command';
+      return buildCommandAcceptedResult(commandContext, rollout, text);
+    }
     await input.clock.sleepUntil(input.clock.now() + RESPONSE_POLL_INTERVAL_MS, input.cancelled).catch(() => undefined);
   }
   return null;

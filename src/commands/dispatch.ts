@@ -2,14 +2,17 @@
 // (Flagger or Argo Rollouts) that owns the workload.
 
 import { NO_METRICS_WARNING_TEXT } from '../config/release/external-controller.ts';
-import { finishControllerRelease, sendCommandToController } from '../controllers/commands.ts';
+import { sendCommandToController } from '../controllers/commands.ts';
 import type { FollowContext } from '../controllers/context.ts';
+import type { ControllerListing } from '../controllers/observe.ts';
 import { withControllerReleases } from '../controllers/overview.ts';
 import { findManagingController, withControllerPermissionHints } from '../controllers/owner.ts';
+import { finishControllerRelease, type PostStepResult } from '../controllers/post-step.ts';
 import { runControllerRelease } from '../controllers/release.ts';
 import { isListedInAllowInput } from '../findings/allow.ts';
+import type { ConfigFinding } from '../findings/position.ts';
 import { buildInvalidConfigRejection } from '../model/rejection.ts';
-import type { ControlSpec } from '../model/spec.ts';
+import type { ControlSpec, Spec } from '../model/spec.ts';
 import type { ExternalController } from '../ports/external-controller.ts';
 import type { CommandSender, Host, SavedRun } from '../ports/host.ts';
 import type { JobDependencies } from '../rollout/reconciler/context.ts';
@@ -17,10 +20,12 @@ import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts
 import type { Ms } from '../util/units.ts';
 import { createApplicationDriver } from '../whole-release/driver.ts';
 import { loadApplication } from './application.ts';
-import { type ControlInput, runStatusCommand, sendRolloutCommand } from './control.ts';
+import { type ControlInput, sendRolloutCommand } from './control.ts';
 import { pinStableToRunningDigest, resolveMovingTags, withoutMovingTagWarning } from './moving-tag.ts';
 import { withApplicationRoleAdvice } from './permissions.ts';
-import { finishRolloutInPostStep, type ReleaseInput, recoverEarlierRuns, runCanaryRelease } from './release.ts';
+import { finishRolloutInPostStep } from './post-step.ts';
+import { type ReleaseInput, recoverEarlierRuns, runCanaryRelease } from './release.ts';
+import { runStatusCommand } from './status.ts';
 import { runSweepCommand } from './sweep.ts';
 
 /** The adapters that the front end chose to implement the ports. */
@@ -59,6 +64,11 @@ const buildCommandDependencies = (
   notifier: reporters.notifier,
 });
 
+/** True for the spec of `run`, `plan` or `rollback`, and false for the spec of a control command such as `abort`. */
+export const isReleaseSpec = (spec: Spec | ControlSpec): spec is Spec => 'images' in spec;
+
+type ReleaseCommandInput = ReleaseInput & FollowContext;
+
 /**
  * Runs the commands `run`, `plan` and `rollback`. A rollout that an earlier run left open is resumed or ended first,
  * even if an external controller has since taken over the workload.
@@ -68,47 +78,97 @@ export const runReleaseCommand = async (
   adapters: Adapters,
   request: Pick<ReleaseInput, 'spec' | 'sourcePermissions' | 'sourceNotices'>,
 ): Promise<JobResult> => {
-  const { namespace: requestedNamespace, deployment, followed, metrics } = request.spec;
+  const { deployment, followed } = request.spec;
   const namespace =
-    requestedNamespace ?? (await adapters.files.findNamespace(deployment)) ?? adapters.cluster.defaultNamespace;
-  const store = adapters.storeOf({ namespace, deployment });
-  const baseInput = {
+    request.spec.namespace ?? (await adapters.files.findNamespace(deployment)) ?? adapters.cluster.defaultNamespace;
+  const requested: ReleaseCommandInput = {
     ...buildCommandDependencies(host, adapters),
     ...request,
     rolloutId: host.identity.rolloutId,
-    store,
+    store: adapters.storeOf({ namespace, deployment }),
   };
-  const warnIfNoMetrics = (result: JobResult): JobResult => {
-    if (
-      metrics.length === 0 &&
-      !request.spec.load &&
-      !isListedInAllowInput('metrics-not-configured', request.spec.surroundings.allow)
-    )
-      host.log.warning(NO_METRICS_WARNING_TEXT);
-    return result;
-  };
-  const resolvedTags =
-    followed === undefined ? await resolveMovingTags(baseInput) : { input: baseInput, pins: [], unmoved: [] };
-  if ('outcome' in resolvedTags) return warnIfNoMetrics(resolvedTags);
-  const loadedSpec = await loadApplication(resolvedTags.input, namespace);
-  const addRoleAdvice = (result: JobResult): Promise<JobResult> =>
-    withApplicationRoleAdvice({ ...baseInput, namespace, now: adapters.clock.now(), signal: host.cancelled }, result);
-  if ('outcome' in loadedSpec) return addRoleAdvice(loadedSpec);
-  const input = { ...baseInput, ...resolvedTags.input, spec: loadedSpec };
-  const recovery = followed === undefined ? await recoverEarlierRuns(input) : undefined;
-  if (recovery !== undefined && 'outcome' in recovery) return warnIfNoMetrics(recovery);
+  if (followed !== undefined) return runControllerOnlyRelease(host, requested, namespace, followed.otherwise);
+
+  // Determine the exact version to release: the digests of moving tags, and the chart or manifests.
+  const tags = await resolveMovingTags(requested);
+  if (!tags.ok) {
+    warnIfNoMetrics(host, requested.spec);
+    return tags.problem;
+  }
+  const loadedSpec = await loadApplication(tags.value.input, namespace);
+  if (!loadedSpec.ok) return withRoleAdvice(requested, namespace, loadedSpec.problem);
+  const input = { ...requested, ...tags.value.input, spec: loadedSpec.value };
+
+  // Resume or end any rollout that an earlier run left open.
+  const recovery = await recoverEarlierRuns(input);
+  if (recovery.kind === 'ended') {
+    warnIfNoMetrics(host, requested.spec);
+    return recovery.result;
+  }
+
+  // If Flagger or Argo Rollouts manages the workload, that controller runs the release.
   const { owner, unread } = await findManagingController(input, namespace);
-  const spec = owner === null ? null : host.files.readForController();
-  if (owner !== null && spec !== null && 'images' in spec) return runControllerRelease({ ...input, spec }, owner);
-  const result =
-    followed === undefined
-      ? ((await pinStableToRunningDigest(resolvedTags)) ??
-        withoutMovingTagWarning(resolvedTags, await runCanaryRelease(input, recovery)))
-      : toJobResult(buildInvalidConfigRejection(followed.otherwise));
-  return (
-    (await withControllerPermissionHints(input, result, unread, namespace)) ??
-    warnIfNoMetrics(await addRoleAdvice(result))
-  );
+  if (owner !== null) {
+    const spec = host.files.readForController();
+    if (spec !== null && isReleaseSpec(spec)) return runControllerRelease({ ...input, spec }, owner);
+  }
+
+  // Otherwise pin stable to the digest that it runs, and run the built-in canary rollout.
+  const pinRejection = await pinStableToRunningDigest(tags.value);
+  if (pinRejection !== null) return withPermissionAdvice(host, requested, namespace, unread, pinRejection);
+  const result = await runCanaryRelease(input, recovery);
+  return withPermissionAdvice(host, requested, namespace, unread, withoutMovingTagWarning(tags.value, result));
+};
+
+/**
+ * Runs a release whose configuration is valid only under Flagger or Argo Rollouts. If neither manages the workload, the
+ * release is rejected with `configErrors`.
+ */
+const runControllerOnlyRelease = async (
+  host: Host,
+  requested: ReleaseCommandInput,
+  namespace: string,
+  configErrors: readonly ConfigFinding[],
+): Promise<JobResult> => {
+  const loadedSpec = await loadApplication(requested, namespace);
+  if (!loadedSpec.ok) return withRoleAdvice(requested, namespace, loadedSpec.problem);
+  const input = { ...requested, spec: loadedSpec.value };
+
+  const { owner, unread } = await findManagingController(input, namespace);
+  if (owner !== null) {
+    const spec = host.files.readForController();
+    if (spec !== null && isReleaseSpec(spec)) return runControllerRelease({ ...input, spec }, owner);
+  }
+
+  const rejection = toJobResult(buildInvalidConfigRejection(configErrors));
+  return withPermissionAdvice(host, requested, namespace, unread, rejection);
+};
+
+/** This warning is logged only once it is known that no external controller analyses the canary. */
+const warnIfNoMetrics = (host: Host, { metrics, load, surroundings }: Spec): void => {
+  if (metrics.length > 0 || load || isListedInAllowInput('metrics-not-configured', surroundings.allow)) return;
+  host.log.warning(NO_METRICS_WARNING_TEXT);
+};
+
+const withRoleAdvice = (input: ReleaseCommandInput, namespace: string, result: JobResult): Promise<JobResult> =>
+  withApplicationRoleAdvice({ ...input, namespace, now: input.clock.now(), signal: input.cancelled }, result);
+
+/**
+ * Adds the RBAC permissions whose absence may explain a rejection: those to detect an external controller, or else
+ * those of the application. Also warns of missing metrics, unless an undetected controller may analyse the canary.
+ */
+const withPermissionAdvice = async (
+  host: Host,
+  input: ReleaseCommandInput,
+  namespace: string,
+  unreadControllers: ControllerListing['unread'],
+  result: JobResult,
+): Promise<JobResult> => {
+  const resultWithHints = await withControllerPermissionHints(input, result, unreadControllers, namespace);
+  if (resultWithHints !== null) return resultWithHints;
+  const resultWithRole = await withRoleAdvice(input, namespace, result);
+  warnIfNoMetrics(host, input.spec);
+  return resultWithRole;
 };
 
 /** Runs the commands `status`, `sweep`, `pause`, `resume`, `promote` and `abort`. */
@@ -124,12 +184,13 @@ export const runControlCommand = async (
   const controllerSpec = host.files.readForController();
   const followedInput = {
     ...input,
-    spec: controllerSpec === null || 'images' in controllerSpec ? spec : controllerSpec,
+    spec: controllerSpec === null || isReleaseSpec(controllerSpec) ? spec : controllerSpec,
   };
-  if (command !== 'status' && command !== 'sweep')
-    return sendRolloutCommand(input, command, input.run, async () =>
-      engine === 'none' ? null : sendCommandToController(followedInput, command),
-    );
+  if (command !== 'status' && command !== 'sweep') {
+    const sendToExternalController = async (): Promise<JobResult | null> =>
+      engine === 'none' ? null : sendCommandToController(followedInput, command);
+    return sendRolloutCommand(input, command, input.run, sendToExternalController);
+  }
   const nativeResult = await (command === 'status' ? runStatusCommand(input) : runSweepCommand(input));
   return engine === 'none' ? nativeResult : withControllerReleases(followedInput, nativeResult);
 };
@@ -140,7 +201,7 @@ export const finishInterruptedRun = (
   adapters: Adapters,
   savedRun: SavedRun,
   giveUpAt: Ms,
-): ReturnType<typeof finishRolloutInPostStep> => {
+): Promise<PostStepResult> => {
   const input = { ...buildCommandDependencies(host, adapters), store: adapters.storeOf(savedRun.target) };
   return savedRun.holder === FOLLOWED_RELEASE_HOLDER
     ? finishControllerRelease(input, savedRun, giveUpAt)

@@ -77,16 +77,13 @@ const buildReleaseSubject = (input: ReleaseInput): ReleaseSubject => ({
 const logTagResolution = ({ log, clock }: ReleaseInput, text: string): void =>
   log({ at: clock.now(), group: 'Resolve the image tag', level: 'info', text });
 
-const buildRejectedResult = (input: ReleaseInput, findings: readonly Finding[]): JobResult =>
-  toJobResult(
-    input.cancelled.aborted
-      ? buildRejection(
-          'cancelled',
-          'The workflow run was cancelled before the canary was created',
-          buildReleaseSubject(input),
-        )
-      : buildRejectionFromFindings(findings, buildReleaseSubject(input)),
-  );
+/** A cancellation takes precedence over the findings, because it makes the pending API calls fail. */
+const buildRejectedResult = (input: ReleaseInput, findings: readonly Finding[]): JobResult => {
+  const subject = buildReleaseSubject(input);
+  if (!input.cancelled.aborted) return toJobResult(buildRejectionFromFindings(findings, subject));
+  const text = 'The workflow run was cancelled before the canary was created';
+  return toJobResult(buildRejection('cancelled', text, subject));
+};
 
 /** Lists the image IDs that stable's ready pods run for this tag, oldest pod first. */
 const listRunningImageIds = (pods: readonly KubeObject[], { image }: MovingTag): readonly string[] =>
@@ -118,14 +115,9 @@ const checkStableCanBePinned = (input: ReleaseInput, { stable }: DigestPullConte
       'with `until: promotion` the action never writes stable',
       'Commit the digest that stable runs.',
     );
-  return resolveMaxUnavailableAndSurge(stable).unavailable < stable.replicas
-    ? null
-    : buildStableNotPinnedFinding(
-        input,
-        tag,
-        'its update strategy would stop all pods at once',
-        'Set maxUnavailable: 0 and maxSurge: 1.',
-      );
+  if (resolveMaxUnavailableAndSurge(stable).unavailable < stable.replicas) return null;
+  const why = 'its update strategy would stop all pods at once';
+  return buildStableNotPinnedFinding(input, tag, why, 'Set maxUnavailable: 0 and maxSurge: 1.');
 };
 
 /** Returns null if stable needs no pin, because it is already pinned or runs the build that the tag points to. */
@@ -148,10 +140,11 @@ const planStableDigestPin = async (
   // Checks that the old digest can still be pulled, because registries delete untagged images. A failed pull would
   // stall stable's rolling update.
   const pullResult = await resolveDigestByPulling(pullContext, firstContainer, `${firstContainer.image}@${oldDigest}`);
-  const advice = 'Keep untagged images in the registry.';
-  return pullResult.ok
-    ? ok({ containers, digest: oldDigest })
-    : problem(buildStableNotPinnedFinding(input, tag, pullResult.problem, advice));
+  if (!pullResult.ok)
+    return problem(
+      buildStableNotPinnedFinding(input, tag, pullResult.problem, 'Keep untagged images in the registry.'),
+    );
+  return ok({ containers, digest: oldDigest });
 };
 
 const buildUnresolvedTagFinding = ({ image, containers }: MovingTag): Finding =>
@@ -172,7 +165,8 @@ const resolveMovingTag = async (
     ...input,
     spec: { ...input.spec, ...withTagPinnedToDigest(pullContext.stable, input.spec, tag, digest) },
   });
-  const [runningImageIds, [firstContainer]] = [listRunningImageIds(pods, tag), tag.containers];
+  const runningImageIds = listRunningImageIds(pods, tag);
+  const [firstContainer] = tag.containers;
   const isUnpinned = !tag.containers.some(isContainerPinnedToDigest);
   // Without a ready stable pod, there is no running digest to compare with. The pre-flight checks report that, unless
   // Flagger scaled the Deployment to zero.
@@ -193,45 +187,41 @@ const resolveMovingTag = async (
   logTagResolution(input, `${tag.image} points to ${digest.value}`);
   const pin = await planStableDigestPin(input, pullContext, tag, runningImageIds, digest.value);
   if (!pin.ok) return pin;
-  return pin.value === null && isUnpinned
-    ? ok({ ...resolvedSoFar, unmoved: [...resolvedSoFar.unmoved, tag.image] })
-    : ok({
-        ...resolvedSoFar,
-        input: withResolvedDigest(digest.value),
-        pins: [...resolvedSoFar.pins, ...(pin.value === null ? [] : [pin.value])],
-      });
+  if (pin.value === null && isUnpinned) return ok({ ...resolvedSoFar, unmoved: [...resolvedSoFar.unmoved, tag.image] });
+  const pins = pin.value === null ? resolvedSoFar.pins : [...resolvedSoFar.pins, pin.value];
+  return ok({ ...resolvedSoFar, input: withResolvedDigest(digest.value), pins });
 };
 
 /**
  * Resolves moving tags to digests. This must run before an open rollout is compared with this release, because only the
  * digest shows whether they are the same.
  */
-export const resolveMovingTags = async (input: ReleaseInput): Promise<ResolvedTags | JobResult> => {
+export const resolveMovingTags = async (input: ReleaseInput): Promise<Result<ResolvedTags, JobResult>> => {
   const { spec, cluster, clock, cancelled, rolloutId } = input;
   let resolved: ResolvedTags = { input, pins: [], unmoved: [] };
   if (spec.command === 'rollback' || spec.workload !== undefined || !listRequestedImages(spec).some(hasMovingTag))
-    return resolved;
+    return ok(resolved);
   const ref = buildStableDeploymentRef(input);
   const stableResult = await cluster.read(ref, cancelled);
   // The pre-flight checks report a missing or forbidden Deployment, with a list of existing names or the required Role.
-  if (stableResult.kind === 'missing' || stableResult.kind === 'forbidden') return resolved;
+  if (stableResult.kind === 'missing' || stableResult.kind === 'forbidden') return ok(resolved);
   if (stableResult.kind !== 'ok')
-    return buildRejectedResult(input, [toApiErrorFinding(stableResult, formatObjectRef(ref), cluster.server)]);
+    return problem(buildRejectedResult(input, [toApiErrorFinding(stableResult, formatObjectRef(ref), cluster.server)]));
   const stable = parseDeployment(stableResult.value);
   const tags = findMutableTagsToResolve(stable, spec);
-  if (tags.length === 0) return resolved;
+  if (tags.length === 0) return ok(resolved);
   const { namespace } = ref;
   const pods = await cluster.list(createListRef(POD, namespace, toLabelSelectorQuery(stable.selector)), cancelled);
-  if (pods.kind === 'forbidden') return resolved;
+  if (pods.kind === 'forbidden') return ok(resolved);
   if (pods.kind !== 'ok')
-    return buildRejectedResult(input, [toApiErrorFinding(pods, `pods in ${namespace}`, cluster.server)]);
+    return problem(buildRejectedResult(input, [toApiErrorFinding(pods, `pods in ${namespace}`, cluster.server)]));
   const pullContext = { cluster, clock, cancelled, namespace, rolloutId, stable, timeoutMs: spec.readyTimeoutMs };
   for (const tag of tags) {
     const tagResult = await resolveMovingTag(resolved, pullContext, tag, pods.value);
-    if (!tagResult.ok) return buildRejectedResult(input, [tagResult.problem]);
+    if (!tagResult.ok) return problem(buildRejectedResult(input, [tagResult.problem]));
     resolved = tagResult.value;
   }
-  return resolved;
+  return ok(resolved);
 };
 
 /** Drops the warning that a tag may have been pushed again if every moving tag was resolved and has not moved. */
@@ -289,8 +279,9 @@ export const pinStableToRunningDigest = async ({ input, pins }: ResolvedTags): P
   const { store, cluster, clock, cancelled: signal } = input;
   const ref = buildStableDeploymentRef(input);
   const preflightResult = await runPreflight({ ...input, namespace: ref.namespace, now: clock.now(), signal });
-  if (preflightResult.kind === 'rejected' || signal.aborted)
-    return buildRejectedResult(input, 'findings' in preflightResult ? preflightResult.findings : []);
+  if (preflightResult.kind === 'rejected') return buildRejectedResult(input, preflightResult.findings);
+  if (signal.aborted) return buildRejectedResult(input, []);
+
   const stable = preflightResult.kind === 'ready' ? getCachedObject(preflightResult.seen, ref) : null;
   // Stable may have been pinned in the meantime, by an earlier rollout that this run finished.
   const liveContainers = stable === null ? [] : parseDeployment(stable).containers;
@@ -300,6 +291,7 @@ export const pinStableToRunningDigest = async ({ input, pins }: ResolvedTags): P
     ),
   );
   if (stable === null || pendingPins.length === 0) return null;
+
   const lockResult = await store.acquire(input.holder, AbortSignal.timeout(60_000));
   if (lockResult.kind === 'held') return toJobResult(buildLockHeldRejection(lockResult, buildReleaseSubject(input)));
   if (lockResult.kind === 'failed')

@@ -29,12 +29,8 @@ export const withApplicationRoleAdvice = async (input: PermissionsInput, result:
     ({ severity, code, rule }) =>
       severity === 'error' && (code === 'forbidden' || rule === 'rbac-autoscaler' || rule === 'helm-failed'),
   );
-  return mayBeDenied
-    ? toJobResult(
-        buildRejectionFromFindings(
-          await withMergedRoleAdvice(input, findings, await listAllReleasePermissions(input)),
-          subject,
-        ),
-      )
-    : result;
+  if (!mayBeDenied) return result;
+  const permissions = await listAllReleasePermissions(input);
+  const findingsWithRole = await withMergedRoleAdvice(input, findings, permissions);
+  return toJobResult(buildRejectionFromFindings(findingsWithRole, subject));
 };

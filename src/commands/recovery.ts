@@ -1,6 +1,5 @@
 import type { Finding } from '../findings/finding.ts';
 import { isSameImage } from '../kube/objects/image-name.ts';
-import type { LastRelease } from '../kube/objects/last-release.ts';
 import { hashManifestTemplate, listRequestedImages } from '../kube/objects/manifest.ts';
 import type { RolloutCommand } from '../model/command.ts';
 import type { ReleaseSubject, RunOutcome } from '../model/outcome.ts';
@@ -8,9 +7,9 @@ import type { RunInfo } from '../model/plan.ts';
 import type { Reason } from '../model/reason.ts';
 import { buildRejection, buildRejectionFromFindings } from '../model/rejection.ts';
 import type { Rollout } from '../model/rollout.ts';
-import { isLaterAttemptOfStep, isSameWorkflowRun, isWorkflowRerun, type RunAttempt } from '../model/run-order.ts';
+import { isLaterAttemptOfStep, isSameWorkflowRun, isWorkflowRerun } from '../model/run-order.ts';
 import type { Spec } from '../model/spec.ts';
-import type { SavedRollout, StateStore } from '../ports/state-store.ts';
+import type { StateStore } from '../ports/state-store.ts';
 import { canUndoPromotion, isAtUserDeployStep } from '../rollout/machine/commands.ts';
 import { findUntilGateProblem, formatUntilGate, isAtUntilGate } from '../rollout/machine/gates.ts';
 import { getFailedCanaryExpiry } from '../rollout/machine/held-canary.ts';
@@ -26,59 +25,10 @@ import {
   takeOverRollout,
 } from '../rollout/reconciler/takeover.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
-import { checkWorkflowRunOrder } from '../rules/run-order.ts';
 import type { Ms } from '../util/units.ts';
 import { hasSameReleaseDigest } from '../whole-release/source.ts';
 import { isRevertToStableVersion } from './revert.ts';
-
-// These checks stop a release based on the order of workflow runs: a push that a newer one has superseded, or a re-run
-// of a rollback.
-
-interface IncomingRun {
-  readonly spec: Pick<Spec, 'command' | 'deployment'>;
-  readonly run: RunAttempt;
-}
-
-const checkRunOrder = ({ spec, run }: IncomingRun, otherRun: RunAttempt): Finding | null =>
-  spec.command === 'run' ? checkWorkflowRunOrder(run, otherRun, spec.deployment) : null;
-
-/**
- * Rejects a run that is older than `otherRun`. The step must fail, so that later steps, such as a `helm upgrade` that
- * records the image, do not run for the older version.
- */
-export const rejectIfNewerRunExists = (
-  input: IncomingRun,
-  otherRun: RunAttempt,
-  subject: ReleaseSubject,
-): RunOutcome | null => {
-  const finding = checkRunOrder(input, otherRun);
-  return finding?.severity === 'error'
-    ? buildRejection(finding.code, `${finding.message}. ${finding.advice}`, subject)
-    : null;
-};
-
-/** Returns a warning if an older workflow run is being released on purpose. */
-export const buildOlderRunWarning = (input: IncomingRun, otherRun: RunAttempt): Finding | null => {
-  const finding = checkRunOrder(input, otherRun);
-  return finding?.severity === 'warning'
-    ? { ...finding, message: finding.message.replace(/^./, (firstLetter) => firstLetter.toUpperCase()) }
-    : null;
-};
-
-/**
- * A re-run of a rollback job changes nothing, because a second rollback would restore the version that the first one
- * removed.
- */
-export const skipRepeatedRollback = (
-  { spec, run }: IncomingRun,
-  lastRelease: LastRelease,
-  subject: ReleaseSubject,
-): RunOutcome | null => {
-  if (spec.command !== 'rollback' || lastRelease.isRollback !== true || !isLaterAttemptOfStep(run, lastRelease))
-    return null;
-  const text = 'An earlier attempt of this job already rolled stable back. To roll back again, start a new run';
-  return { kind: 'unchanged', reason: { code: 'already-running', text, metric: null }, subject, findings: [] };
-};
+import { buildOlderRunWarning, rejectIfNewerRunExists } from './run-order.ts';
 
 export interface RecoveryInput extends JobDependencies {
   readonly spec: Spec;
@@ -88,16 +38,16 @@ export interface RecoveryInput extends JobDependencies {
   readonly commandId: string;
 }
 
-type RecoveryResult =
+export type RecoveryResult =
   /**
    * This run ends here, because the open rollout was the same release, could not be ended, or is controlled by another
    * run.
    */
-  | { readonly kind: 'ended'; readonly released: JobResult }
-  /** No rollout blocks this run. `warning` is set if a newer run's rollout was ended to make way for it. */
-  | { readonly kind: 'free'; readonly warning?: Finding };
+  | { readonly kind: 'ended'; readonly result: JobResult }
+  /** No rollout blocks this run. `warning` is set if this run is older than the run whose version it replaces. */
+  | { readonly kind: 'free'; readonly warning: Finding | null };
 
-const NO_OPEN_ROLLOUT: RecoveryResult = { kind: 'free' };
+const NO_OPEN_ROLLOUT: RecoveryResult = { kind: 'free', warning: null };
 const STATE_LOAD_TIMEOUT_MS = 30_000;
 const LOCK_POLL_INTERVAL_MS = 2_000;
 
@@ -131,41 +81,39 @@ const explainRollbackRejection = (rollout: Rollout): string =>
     ? 'A rollout is in progress. Run `command: abort` to return to the previous version'
     : 'A promotion is in progress. Wait for its job or finish it with `command: promote`, then roll back';
 
-const toEndedRecovery = (outcome: RunOutcome): RecoveryResult => ({ kind: 'ended', released: toJobResult(outcome) });
+const toEndedRecovery = (outcome: RunOutcome): RecoveryResult => ({ kind: 'ended', result: toJobResult(outcome) });
 
 const tryRecoverOpenRollout = async (
   input: RecoveryInput,
   subject: ReleaseSubject,
 ): Promise<RecoveryResult | { readonly kind: 'held'; readonly held: LockHeldResult }> => {
   const state = await input.store.load(AbortSignal.timeout(STATE_LOAD_TIMEOUT_MS));
-  // The pre-flight checks report this missing RBAC permission together with all the others.
-  if (state.kind === 'failed' && state.problem.kind === 'forbidden') return NO_OPEN_ROLLOUT;
-  const isLockWithoutState = state.kind === 'none' && state.lock !== null && input.spec.command !== 'plan';
-  if (state.kind === 'none' && !isLockWithoutState) return NO_OPEN_ROLLOUT;
-  if (state.kind === 'failed')
-    return toEndedRecovery(
-      buildRejectionFromFindings(
-        [toApiErrorFinding(state.problem, 'the state of an earlier rollout', input.cluster.server)],
-        subject,
-      ),
-    );
-  if (state.kind === 'open' && input.spec.command === 'plan') {
+  if (state.kind === 'failed') {
+    // The pre-flight checks report this missing RBAC permission together with all the others.
+    if (state.problem.kind === 'forbidden') return NO_OPEN_ROLLOUT;
+    const finding = toApiErrorFinding(state.problem, 'the state of an earlier rollout', input.cluster.server);
+    return toEndedRecovery(buildRejectionFromFindings([finding], subject));
+  }
+  if (state.kind === 'none' && (state.lock === null || input.spec.command === 'plan')) return NO_OPEN_ROLLOUT;
+
+  const openRollout = state.kind === 'open' && state.saved.kind === 'rollout' ? state.saved.rollout : null;
+  if (input.spec.command === 'plan') {
+    if (state.lock !== null) return toEndedRecovery(buildLockHeldRejection(state.lock, subject));
     const text =
-      state.saved.kind === 'rollout' && getFailedCanaryExpiry(state.saved.rollout) !== null
+      openRollout !== null && getFailedCanaryExpiry(openRollout) !== null
         ? 'A failed canary is kept for debugging. `command: abort` or the next release deletes it'
         : 'An earlier rollout is unfinished. `command: run` resumes or rolls it back first';
-    return toEndedRecovery(
-      state.lock === null ? buildRejection('lock-held', text, subject) : buildLockHeldRejection(state.lock, subject),
-    );
+    return toEndedRecovery(buildRejection('lock-held', text, subject));
   }
-  const refusal = state.kind === 'open' ? checkOpenRolloutBlocksRun(input, state.saved, subject) : null;
-  if (refusal !== null) return toEndedRecovery(refusal);
+
+  const isOtherRelease = openRollout !== null && !isRolloutOfSameRelease(input.spec, openRollout);
+  if (isOtherRelease) {
+    const rejection = checkOpenRolloutBlocksRun(input, openRollout, subject);
+    if (rejection !== null) return toEndedRecovery(rejection);
+  }
   if (state.lock !== null && input.spec.lockWaitMs === 0) logWatchingLease(input, state.lock);
-  const openRollout = state.kind === 'open' && state.saved.kind === 'rollout' ? state.saved.rollout : null;
-  const isRevertToStable =
-    openRollout !== null &&
-    !isRolloutOfSameRelease(input.spec, openRollout) &&
-    (await isRevertToStableVersion(input, openRollout));
+  const isRevertToStable = isOtherRelease && (await isRevertToStableVersion(input, openRollout));
+
   const takeover = await takeOverRollout(
     input,
     (saved) => chooseTakeoverAction(input, saved, isRevertToStable),
@@ -175,24 +123,24 @@ const tryRecoverOpenRollout = async (
   if (takeover.kind === 'held') return { kind: 'held', held: takeover };
   if (takeover.kind === 'declined') return toEndedRecovery(buildRejection('stable-not-healthy', takeover.why, subject));
   if (takeover.kind !== 'taken') return toEndedRecovery(buildRejection('lock-held', takeover.why, subject));
+
   const { namespace, deployment } = takeover.rollout.plan.target;
   input.locked({ namespace, deployment });
   const reconcileResult = await runRolloutToEnd(input, takeover.context, takeover.rollout, takeover.first);
   if (shouldRunEndAfterTakeover(input, takeover.rollout, reconcileResult))
-    return { kind: 'ended', released: reconcileResult };
-  const warning = buildOlderRunWarning(input, takeover.rollout.plan.run);
-  return warning === null ? NO_OPEN_ROLLOUT : { kind: 'free', warning };
+    return { kind: 'ended', result: reconcileResult };
+  return { kind: 'free', warning: buildOlderRunWarning(input, takeover.rollout.plan.run) };
 };
 
+/** Returns the rejection if this run may not end the open rollout of another release, and otherwise null. */
 const checkOpenRolloutBlocksRun = (
   input: RecoveryInput,
-  saved: SavedRollout,
+  rollout: Rollout,
   subject: ReleaseSubject,
 ): RunOutcome | null => {
-  if (saved.kind !== 'rollout' || isRolloutOfSameRelease(input.spec, saved.rollout)) return null;
-  return input.spec.command === 'rollback' && getFailedCanaryExpiry(saved.rollout) === null
-    ? buildRejection('command-refused', explainRollbackRejection(saved.rollout), subject)
-    : rejectIfNewerRunExists(input, saved.rollout.plan.run, subject);
+  if (input.spec.command === 'rollback' && getFailedCanaryExpiry(rollout) === null)
+    return buildRejection('command-refused', explainRollbackRejection(rollout), subject);
+  return rejectIfNewerRunExists(input, rollout.plan.run, subject);
 };
 
 /**
@@ -250,10 +198,10 @@ export const isRolloutOfSameRelease = (
 ): boolean => {
   const { target } = plan;
   if (workload !== target.succeeds?.workload) return false;
-  if (target.application !== undefined || application?.digest !== undefined)
-    return command === 'rollback'
-      ? isRollbackRelease(target)
-      : hasSameReleaseDigest(application ?? {}, target.application?.digest);
+  if (target.application !== undefined || application?.digest !== undefined) {
+    if (command === 'rollback') return isRollbackRelease(target);
+    return hasSameReleaseDigest(application ?? {}, target.application?.digest);
+  }
   if (manifest !== null) return target.manifest === hashManifestTemplate(manifest);
   if (target.manifest !== undefined) return false;
   if ((command === 'rollback') !== (target.template !== null)) return false;

@@ -17,8 +17,9 @@ import {
   takeOverRollout,
 } from '../rollout/reconciler/takeover.ts';
 import { formatTime } from '../util/format.ts';
-import { type ControlInput, listTargetRollouts, loadRolloutEntry } from './control.ts';
+import type { ControlInput } from './control.ts';
 import { ORPHANED_ROLLOUT_REASON } from './recovery.ts';
+import { listTargetRollouts, loadRolloutEntry } from './status.ts';
 
 /**
  * Rollouts are swept concurrently because each may watch a Lease for 30s. The limit avoids reconciling a whole large
@@ -36,10 +37,10 @@ const MAX_CONCURRENT_SWEEPS = 8;
  * Stored requests are never replayed. Every write is planned again from names and kinds.
  */
 export const runSweepCommand = async (input: ControlInput): Promise<JobResult> => {
-  const targetsResult = await listTargetRollouts(input);
-  if ('outcome' in targetsResult) return targetsResult;
+  const targets = await listTargetRollouts(input);
+  if (!targets.ok) return targets.problem;
   const entries: RolloutEntry[] = [];
-  const queue = [...targetsResult.targets];
+  const queue = [...targets.value];
   const drainSweepQueue = async (): Promise<void> => {
     for (let target = queue.shift(); target !== undefined; target = queue.shift()) {
       const entry = await recoverRolloutIfOrphaned(input, target);
@@ -47,20 +48,20 @@ export const runSweepCommand = async (input: ControlInput): Promise<JobResult> =
     }
   };
   await Promise.all(Array.from({ length: MAX_CONCURRENT_SWEEPS }, drainSweepQueue));
-  const failedCount = entries.filter(({ failed }) => failed).length;
-  const reason =
-    failedCount === 0
-      ? ({ code: 'swept', text: formatSweepSummary(entries.length), metric: null } as const)
-      : ({
-          code: 'sweep-failed',
-          text: `${failedCount} of ${entries.length} rollouts could not be recovered`,
-          metric: null,
-        } as const);
-  return toJobResult({ kind: 'accepted', reason, rollouts: entries, failed: failedCount > 0 });
+  const reason = summarizeSweep(entries);
+  return toJobResult({ kind: 'accepted', reason, rollouts: entries, failed: reason.code === 'sweep-failed' });
 };
 
-const formatSweepSummary = (count: number): string =>
-  count === 0 ? 'No rollout is in progress' : count === 1 ? 'Checked 1 rollout' : `Checked ${count} rollouts`;
+const summarizeSweep = (entries: readonly RolloutEntry[]): Reason => {
+  const failedCount = entries.filter(({ failed }) => failed).length;
+  if (failedCount > 0) {
+    const text = `${failedCount} of ${entries.length} rollouts could not be recovered`;
+    return { code: 'sweep-failed', text, metric: null };
+  }
+  if (entries.length === 0) return { code: 'swept', text: 'No rollout is in progress', metric: null };
+  const text = entries.length === 1 ? 'Checked 1 rollout' : `Checked ${entries.length} rollouts`;
+  return { code: 'swept', text, metric: null };
+};
 
 const recoverRolloutIfOrphaned = async (input: ControlInput, target: OpenRollout): Promise<RolloutEntry | null> => {
   if (target.lockOnly === true) return removeLockIfStale(input, target);
@@ -70,14 +71,17 @@ const recoverRolloutIfOrphaned = async (input: ControlInput, target: OpenRollout
   const holdEndsAt = getFailedCanaryExpiry(initialEntry.rollout);
   if (holdEndsAt !== null && input.clock.now() < holdEndsAt && !(await hasPendingAbort(deps.store)))
     return { ...initialEntry, note: `The failed canary is kept for debugging until ${formatTime(holdEndsAt)}` };
-  const haltedRollout = needsManualAction(initialEntry.rollout) ? initialEntry.rollout : null;
-  const haltedAction = haltedRollout === null ? null : await findHaltedRolloutAction(deps, haltedRollout);
-  if (haltedRollout !== null && haltedAction === null) return { ...initialEntry, ...HALTED_ENTRY_FIELDS };
-  const takeover = await takeOverRollout(
-    deps,
-    (saved) => (saved.finishedAt === haltedRollout?.finishedAt && haltedAction) || chooseSweepAction(saved),
-    createContextForSavedRollout,
-  );
+
+  let chooseAction = chooseSweepAction;
+  if (needsManualAction(initialEntry.rollout)) {
+    const { finishedAt } = initialEntry.rollout;
+    const haltedAction = await findHaltedRolloutAction(deps, initialEntry.rollout);
+    if (haltedAction === null) return { ...initialEntry, ...HALTED_ENTRY_FIELDS };
+    // The action applies only if no other run has changed the halted rollout before this sweep gets the lock.
+    chooseAction = (saved) => (saved.finishedAt === finishedAt ? haltedAction : chooseSweepAction(saved));
+  }
+
+  const takeover = await takeOverRollout(deps, chooseAction, createContextForSavedRollout);
   if (takeover.kind === 'none') return null;
   if (takeover.kind === 'held')
     return { ...initialEntry, lock: 'held', runUrl: takeover.runUrl, note: 'A run controls it' };
@@ -170,10 +174,8 @@ const findHaltedRolloutAction = async (
   )
     return { why: null };
   const workload = findWorkloadAdapter(input, haltedRollout.plan);
-  const arms =
-    workload === null || !canUndoPromotion(haltedRollout)
-      ? null
-      : await readVersionStatuses({ ...input, workload }, haltedRollout);
+  if (workload === null || !canUndoPromotion(haltedRollout)) return null;
+  const arms = await readVersionStatuses({ ...input, workload }, haltedRollout);
   if (arms === null) return null;
   if (isStableRunningHotfix(haltedRollout, arms.stable)) return { why: HOTFIX_REASON };
   const stage = findNeededFailover(haltedRollout, arms);

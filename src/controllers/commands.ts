@@ -12,7 +12,6 @@ import { formatCommandRejection } from '../rollout/machine/commands.ts';
 import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
 import { findMissingMetricInputs } from '../rollout/reconciler/sampling.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
-import type { Ms } from '../util/units.ts';
 import { createReason } from './adapters/shared.ts';
 import { type ControllerPoll, createApiCallTimeout, type FollowContext, type TrackedRelease } from './context.ts';
 import { findControllerObjectByName, listControllerObjects, markSnapshotStale, pollController } from './observe.ts';
@@ -236,27 +235,4 @@ const reportFinishedReleaseOnResume = (
   return input.mayNotSteer(release.rollout) === null
     ? followControllerRelease(input, release, { until: null, onCancel: 'keep', endsAt: 0 })
     : null;
-};
-
-/** The part of the post step's time that is reserved for the final report. */
-const REPORT_RESERVE_MS: Ms = 45_000;
-
-/** Runs in the post step, and finishes handling a cancellation if the main step was killed before it could. */
-export const finishControllerRelease = async (
-  input: FollowContext,
-  savedState: { readonly target: { readonly namespace: string }; readonly rolloutId: string },
-  giveUpAt: Ms,
-): Promise<JobResult | { readonly kind: 'nothing' } | { readonly kind: 'failed'; readonly why: string }> => {
-  const { snapshots, unread } = await listControllerObjects(input, savedState.target.namespace);
-  const snapshot = snapshots.find(({ object }) => readReleaseNote(object)?.id === savedState.rolloutId);
-  const note = snapshot === undefined ? null : readReleaseNote(snapshot.object);
-  const listFailure = unread.find(({ problem }) => problem.kind !== 'forbidden');
-  if (snapshot === undefined || note === null)
-    return listFailure === undefined ? { kind: 'nothing' } : { kind: 'failed', why: listFailure.problem.message };
-  const release = restoreTrackedRelease(input, snapshot, note);
-  return followControllerRelease({ ...input, cancelled: AbortSignal.abort() }, release, {
-    ...note.conduct,
-    until: null,
-    endsAt: giveUpAt - REPORT_RESERVE_MS,
-  });
 };

@@ -32,25 +32,19 @@ export interface AnnotationOptions {
  * annotations.
  */
 export const printOutcomeAnnotations = (outcome: RunOutcome, options: AnnotationOptions, print: LinePrinter): void => {
-  if (outcome.kind === 'rejected') printRejectionAnnotations(outcome, print);
-  else if (outcome.kind === 'unchanged')
-    for (const finding of outcome.findings)
-      print(
-        formatWorkflowCommand(
-          'warning',
-          toSafeSingleLine(formatFindingLine(finding, finding.advice ?? ''), MAX_ANNOTATION_LENGTH),
-        ),
-      );
-  else if (['rolled-back', 'aborted', 'halted'].includes(getOutcomeStatus(outcome)))
+  if (outcome.kind === 'rejected') {
+    printRejectionAnnotations(outcome, print);
+  } else if (outcome.kind === 'unchanged') {
+    for (const finding of outcome.findings) print(formatWarningAnnotation(finding, finding.advice ?? ''));
+  } else if (['rolled-back', 'aborted', 'halted'].includes(getOutcomeStatus(outcome))) {
     printFailureAnnotation(outcome, options, print);
+  }
   for (const finding of listUnreleasedChangeFindings(outcome))
-    print(
-      formatWorkflowCommand(
-        'warning',
-        toSafeSingleLine(formatFindingLine(finding, USE_APPLY_ADVICE), MAX_ANNOTATION_LENGTH),
-      ),
-    );
+    print(formatWarningAnnotation(finding, USE_APPLY_ADVICE));
 };
+
+const formatWarningAnnotation = (finding: Pick<Finding, 'message' | 'rule'>, advice: string): string =>
+  formatWorkflowCommand('warning', toSafeSingleLine(formatFindingLine(finding, advice), MAX_ANNOTATION_LENGTH));
 
 const UNRELEASED_CHANGE_RULES: readonly string[] = [
   'manifest-unreleased-objects',
@@ -63,14 +57,12 @@ const USE_APPLY_ADVICE = 'To release the whole file, use `apply` instead of `man
  * in the log and the job summary.
  */
 const listUnreleasedChangeFindings = (outcome: RunOutcome): readonly Pick<Finding, 'message' | 'rule'>[] => {
-  const isSuccessful = ['promoted', 'paused'].includes(getOutcomeStatus(outcome));
+  if (!['promoted', 'paused'].includes(getOutcomeStatus(outcome))) return [];
   const rolloutFindings = outcome.kind === 'finished' ? (outcome.rollout.findings ?? []) : [];
   const findings = outcome.kind === 'first-release' ? outcome.findings : rolloutFindings;
-  return isSuccessful
-    ? findings.filter((finding): finding is typeof finding & { readonly rule: RuleId } =>
-        UNRELEASED_CHANGE_RULES.includes(finding.rule),
-      )
-    : [];
+  return findings.filter((finding): finding is typeof finding & { readonly rule: RuleId } =>
+    UNRELEASED_CHANGE_RULES.includes(finding.rule),
+  );
 };
 
 const withNextStep = (message: string, nextStepText: string): string =>
@@ -96,23 +88,16 @@ const printRejectionAnnotations = (outcome: RunOutcome & { readonly kind: 'rejec
   const formatFindings = (severity: 'error' | 'warning'): readonly string[] =>
     outcome.findings
       .filter((finding) => finding.severity === severity && !hasPosition(finding))
-      .map((finding) =>
-        formatWorkflowCommand(
-          severity,
-          toSafeSingleLine(
-            formatFindingLine(finding, formatAdviceLine(getFindingAdvice(finding))),
-            MAX_ANNOTATION_LENGTH,
-          ),
-          {
-            title: toSafeSingleLine(finding.where),
-          },
-        ),
-      );
-  for (const line of truncateAnnotations([...configAnnotations, ...formatFindings('error')], 'error')) print(line);
+      .map((finding) => {
+        const line = formatFindingLine(finding, formatAdviceLine(getFindingAdvice(finding)));
+        const text = toSafeSingleLine(line, MAX_ANNOTATION_LENGTH);
+        return formatWorkflowCommand(severity, text, { title: toSafeSingleLine(finding.where) });
+      });
+  const errors = [...configAnnotations, ...formatFindings('error')];
+  for (const line of truncateAnnotations(errors, 'error')) print(line);
   for (const line of truncateAnnotations(formatFindings('warning'), 'warning')) print(line);
-  if (configAnnotations.length === 0 && formatFindings('error').length === 0) {
+  if (errors.length === 0)
     print(formatWorkflowCommand('error', withNextStep(outcome.reason.text, getNextStepText(outcome.reason.code))));
-  }
 };
 
 const printFailureAnnotation = (
@@ -128,10 +113,8 @@ const printFailureAnnotation = (
   print(formatWorkflowCommand(fails ? 'error' : 'warning', withNextStep(line, nextStepText)));
 };
 
-const truncateAnnotations = (lines: readonly string[], level: 'error' | 'warning'): readonly string[] =>
-  lines.length <= MAX_ANNOTATIONS
-    ? lines
-    : [
-        ...lines.slice(0, MAX_ANNOTATIONS - 1),
-        formatWorkflowCommand(level, `${lines.length - MAX_ANNOTATIONS + 1} more in the job summary`),
-      ];
+const truncateAnnotations = (lines: readonly string[], level: 'error' | 'warning'): readonly string[] => {
+  if (lines.length <= MAX_ANNOTATIONS) return lines;
+  const shownLines = lines.slice(0, MAX_ANNOTATIONS - 1);
+  return [...shownLines, formatWorkflowCommand(level, `${lines.length - shownLines.length} more in the job summary`)];
+};

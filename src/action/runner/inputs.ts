@@ -13,21 +13,16 @@ export const readInputsFromEnvironment = (
   environment: EnvironmentVariables,
   names: readonly string[],
 ): InvocationInputs => {
-  const inputEntries = Object.entries(environment).flatMap(([key, value]): readonly (readonly [string, string])[] => {
-    if (
-      !key.startsWith(INPUT_VARIABLE_PREFIX) ||
-      key !== key.toUpperCase() ||
-      value === undefined ||
-      value.trim() === ''
-    )
-      return [];
-    return [[key.slice(INPUT_VARIABLE_PREFIX.length).toLowerCase(), value.trim()]];
-  });
-  const knownNames = new Set(names);
-  return {
-    values: Object.fromEntries(inputEntries.filter(([name]) => knownNames.has(name))),
-    unknown: inputEntries.map(([name]) => name).filter((name) => !knownNames.has(name)),
-  };
+  const values: Record<string, string> = {};
+  const unknown: string[] = [];
+  for (const [key, rawValue] of Object.entries(environment)) {
+    const value = rawValue?.trim() ?? '';
+    if (!key.startsWith(INPUT_VARIABLE_PREFIX) || key !== key.toUpperCase() || value === '') continue;
+    const name = key.slice(INPUT_VARIABLE_PREFIX.length).toLowerCase();
+    if (names.includes(name)) values[name] = value;
+    else unknown.push(name);
+  }
+  return { values, unknown };
 };
 
 /**

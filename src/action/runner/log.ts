@@ -39,11 +39,9 @@ export const createActionLog = (print: LinePrinter, redact: (text: string) => st
   };
   const printAnnotation = (level: 'warning' | 'error', text: string): void => {
     annotationCounts[level] += 1;
-    print(
-      annotationCounts[level] > MAX_ANNOTATIONS_PER_LEVEL
-        ? toSafeLogLine(`${level}: ${sanitize(text, 2_000)}`)
-        : formatWorkflowCommand(level, sanitize(text, 2_000)),
-    );
+    const message = sanitize(text, 2_000);
+    if (annotationCounts[level] > MAX_ANNOTATIONS_PER_LEVEL) print(toSafeLogLine(`${level}: ${message}`));
+    else print(formatWorkflowCommand(level, message));
   };
   const printDebug = (text: string): void => print(formatWorkflowCommand('debug', sanitize(text, 4_000)));
   return {

@@ -16,9 +16,9 @@ export const formatWorkflowCommand = (
   text: string,
   properties: Readonly<Record<string, string | number | null>> = {},
 ): string => {
-  const pairs = Object.entries(properties).flatMap(([key, value]) =>
-    value === null ? [] : [`${key}=${escapeCommandProperty(String(value))}`],
-  );
+  const pairs = Object.entries(properties)
+    .filter(([, value]) => value !== null)
+    .map(([key, value]) => `${key}=${escapeCommandProperty(String(value))}`);
   return `::${name}${pairs.length === 0 ? '' : ` ${pairs.join(',')}`}::${escapeCommandData(text)}`;
 };
 

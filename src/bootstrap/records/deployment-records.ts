@@ -1,38 +1,12 @@
-import type { GitHubClient, GitHubProblem } from '../../github/client.ts';
-import { describeGitHubProblem } from '../../github/client.ts';
-import { asBuiltInKind } from '../../kube/objects/built-in.ts';
+import { describeGitHubProblem, type GitHubClient, type GitHubProblem } from '../../github/client.ts';
 import { truncateNameWithHash } from '../../kube/objects/fencing-tokens.ts';
-import { getPinnedImageId } from '../../kube/objects/image-id.ts';
 import { getImageRepository, isSameImage } from '../../kube/objects/image-name.ts';
-import {
-  buildKnativeServiceRef,
-  KNATIVE_REVISION_KIND,
-  parseKnativeTrafficEntries,
-} from '../../kube/objects/knative.ts';
-import {
-  createListRef,
-  createObjectRef,
-  DEPLOYMENT,
-  type KubeObject,
-  POD,
-  REPLICA_SET,
-} from '../../kube/objects/objects.ts';
 import type { RunOutcome } from '../../model/outcome.ts';
-import type { ContainerImage, RunInfo } from '../../model/plan.ts';
+import type { RunInfo } from '../../model/plan.ts';
 import type { Rollout } from '../../model/rollout.ts';
-import type { CallResult, Cluster } from '../../ports/cluster.ts';
+import type { Cluster } from '../../ports/cluster.ts';
 import type { Reporter } from '../../ports/reporter.ts';
-import { asRecord, asString } from '../../util/shape.ts';
-import { findCurrentReplicaSet } from '../../workloads/deployment/canary/version-objects.ts';
-import { getControllerUid } from '../../workloads/deployment/read/discovery.ts';
-import { toLabelSelectorQuery } from '../../workloads/deployment/read/selectors.ts';
-import {
-  asRecordArray,
-  type ContainerEntry,
-  listPodSpecContainers,
-  parseDeployment,
-} from '../../workloads/deployment/read/shape.ts';
-import { createStableWorkloadFinder } from './find-stable.ts';
+import { type RunningImage, readStableRunningImages, type WorkloadRef } from './running-images.ts';
 
 type DeploymentSite = Pick<RunInfo, 'repository' | 'cluster' | 'environment' | 'isRecorded'>;
 
@@ -64,17 +38,17 @@ interface FinishedRelease extends WorkloadRef {
 const getReleaseFromRollout = (
   { phase, plan: { target, run, engine } }: Rollout,
   { place }: RecordOptions,
-): FinishedRelease | null =>
-  phase === 'promoted' || phase === 'rolled-back'
-    ? {
-        namespace: target.namespace,
-        deployment: target.deployment,
-        isKnative: target.succeeds !== undefined,
-        hasNoExternalController: engine === undefined,
-        place: { ...place, ...run },
-        isReleased: ({ container }) => target.images.some((change) => change.container === container),
-      }
-    : null;
+): FinishedRelease | null => {
+  if (phase !== 'promoted' && phase !== 'rolled-back') return null;
+  return {
+    namespace: target.namespace,
+    deployment: target.deployment,
+    isKnative: target.succeeds !== undefined,
+    hasNoExternalController: engine === undefined,
+    place: { ...place, ...run },
+    isReleased: ({ container }) => target.images.some((change) => change.container === container),
+  };
+};
 
 /**
  * A first release, or a run that finds nothing to change, also writes a deployment record. Re-running the job therefore
@@ -83,11 +57,10 @@ const getReleaseFromRollout = (
 const getReleaseWithoutRollout = (outcome: RunOutcome, { place, isKnative }: RecordOptions): FinishedRelease | null => {
   if (outcome.kind !== 'unchanged' && !(outcome.kind === 'first-release' && outcome.status === 'promoted')) return null;
   const { namespace, deployment, images } = outcome.subject;
+  if (namespace === null) return null;
   const isReleased = ({ image }: RunningImage): boolean =>
     images.some((releasedImage) => isSameImage(releasedImage, image));
-  return namespace === null
-    ? null
-    : { namespace, deployment, isKnative, hasNoExternalController: false, place, isReleased };
+  return { namespace, deployment, isKnative, hasNoExternalController: false, place, isReleased };
 };
 
 /**
@@ -165,7 +138,8 @@ const sendDeploymentRecords = async (
 export const createDeploymentRecordReporter = (options: RecordOptions): Reporter => {
   const records = new Map<string, Promise<void>>();
   const startRecording = (rollout: Rollout): void => {
-    const [release, id] = [getReleaseFromRollout(rollout, options), rollout.plan.target.rolloutId];
+    const release = getReleaseFromRollout(rollout, options);
+    const id = rollout.plan.target.rolloutId;
     if (release === null || records.has(id)) return;
     const pendingRecord = sendDeploymentRecords(release, options);
     // This handler only prevents an unhandled rejection. `conclude` awaits the same promise later, and surfaces the
@@ -185,100 +159,3 @@ export const createDeploymentRecordReporter = (options: RecordOptions): Reporter
     },
   };
 };
-
-interface RunningImage extends ContainerImage {
-  /** The image's digest in the registry. Null if the image reference has no digest and no node reports one. */
-  readonly digest: string | null;
-}
-
-interface WorkloadRef {
-  readonly namespace: string;
-  readonly deployment: string;
-  readonly isKnative: boolean;
-  /** True if it is known that neither Flagger nor Argo Rollouts manages the workload. */
-  readonly hasNoExternalController: boolean;
-}
-
-type RunningImagesReader = (
-  cluster: Cluster,
-  workload: WorkloadRef,
-  signal: AbortSignal,
-) => Promise<CallResult<readonly RunningImage[]>>;
-
-/**
- * Extracts the digest from a container's `imageID`. An id without a repository is the digest of the image's config,
- * which registries do not list, so it returns null.
- */
-const extractRegistryDigest = (id: string | null): string | null =>
-  /@(sha256:[0-9a-f]{64})$/.exec(id ?? '')?.[1] ?? null;
-
-/** A container's name, and the id of the image that it runs. */
-type ContainerImageId = readonly [container: unknown, id: string | null];
-
-const listPodImageIds = (pod: KubeObject): readonly ContainerImageId[] => {
-  const { containerStatuses = [], initContainerStatuses = [] } = asBuiltInKind('Pod', pod).status ?? {};
-  return [...containerStatuses, ...initContainerStatuses].map(({ name, imageID }) => [name, imageID]);
-};
-
-const listRevisionImageIds = ({ status }: KubeObject): readonly ContainerImageId[] =>
-  ['containerStatuses', 'initContainerStatuses']
-    .flatMap((list) => asRecordArray(asRecord(status)[list]))
-    .map(({ name, imageDigest }) => [name, asString(imageDigest)]);
-
-/** Returns each container's image with its digest. If nodes report different digests, the most common one is used. */
-const resolveRunningDigests = (
-  containers: readonly ContainerEntry[],
-  imageIds: readonly ContainerImageId[],
-): readonly RunningImage[] =>
-  containers.map(({ name, image }) => {
-    const digests = imageIds
-      .flatMap(([container, id]) => (container === name ? (extractRegistryDigest(id) ?? []) : []))
-      .sort();
-    const [largestGroup] = [...Map.groupBy(digests, (digest) => digest).values()].sort((a, b) => b.length - a.length);
-    return {
-      container: name,
-      image,
-      digest: extractRegistryDigest(getPinnedImageId(image)) ?? largestGroup?.[0] ?? null,
-    };
-  });
-
-const readDeploymentImages: RunningImagesReader = async (
-  cluster,
-  { namespace, deployment, hasNoExternalController },
-  signal,
-) => {
-  const result = await (hasNoExternalController
-    ? cluster.read(createObjectRef(DEPLOYMENT, namespace, deployment), signal)
-    : createStableWorkloadFinder(cluster, signal)(namespace, deployment));
-  if (result.kind !== 'ok') return result;
-  const { selector, containers, uid } = parseDeployment(result.value);
-  const [replicaSets, pods] = await Promise.all([
-    cluster.list(createListRef(REPLICA_SET, namespace, toLabelSelectorQuery(selector)), signal),
-    cluster.list(createListRef(POD, namespace, toLabelSelectorQuery(selector)), signal),
-  ]);
-  if (replicaSets.kind !== 'ok') return replicaSets;
-  if (pods.kind !== 'ok') return pods;
-  const currentOwnerUid =
-    findCurrentReplicaSet(replicaSets.value.filter((set) => getControllerUid(set) === uid))?.metadata.uid ?? uid;
-  const currentPods = pods.value.filter((pod) => getControllerUid(pod) === currentOwnerUid);
-  return { kind: 'ok', value: resolveRunningDigests(containers, currentPods.flatMap(listPodImageIds)) };
-};
-
-const readKnativeServiceImages: RunningImagesReader = async (cluster, workload, signal) => {
-  const service = await cluster.read(buildKnativeServiceRef(workload), signal);
-  if (service.kind !== 'ok') return service;
-  const traffic = parseKnativeTrafficEntries(asRecord(service.value['status'])['traffic']) ?? [];
-  const name = traffic.toSorted((a, b) => b.percent - a.percent)[0]?.revision ?? '';
-  if (name === '') return { kind: 'missing', message: 'its status names no revision that has traffic' };
-  const revision = await cluster.read(createObjectRef(KNATIVE_REVISION_KIND, workload.namespace, name), signal);
-  if (revision.kind !== 'ok') return revision;
-  const containers = listPodSpecContainers(asRecord(revision.value['spec']));
-  return { kind: 'ok', value: resolveRunningDigests(containers, listRevisionImageIds(revision.value)) };
-};
-
-/**
- * Reads the images that stable currently runs from the cluster. The rollout state is not used, because an outside
- * change to stable may have ended the rollout.
- */
-const readStableRunningImages: RunningImagesReader = (cluster, workload, signal) =>
-  (workload.isKnative ? readKnativeServiceImages : readDeploymentImages)(cluster, workload, signal);

@@ -24,9 +24,11 @@ export const createStableWorkloadFinder = (cluster: Cluster, signal: AbortSignal
     listingsByNamespace.set(namespace, listing);
     const { snapshots, unread } = await listing;
     const controllerMatch = await findControllerObjectByName(deps, snapshots, name);
-    const listError = unread.find(({ problem }) => problem.kind !== 'forbidden')?.problem;
-    if (controllerMatch === null)
-      return listError ?? cluster.read(createObjectRef(DEPLOYMENT, namespace, name), signal);
+    if (controllerMatch === null) {
+      const listFailure = unread.find(({ problem }) => problem.kind !== 'forbidden');
+      if (listFailure !== undefined) return listFailure.problem;
+      return cluster.read(createObjectRef(DEPLOYMENT, namespace, name), signal);
+    }
     const snapshot = await pollController(deps, controllerMatch);
     if (snapshot.kind !== 'ok') return snapshot;
     const owner = findVersionPodOwner(snapshot.value, 'stable');

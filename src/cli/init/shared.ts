@@ -1,13 +1,9 @@
 // Helpers that `init` and `rbac` share, to connect to the cluster and to build the pre-flight input for a
 // configuration.
 
-import {
-  connectToCluster,
-  createCommandAdapters,
-  createReportingContext,
-  generateRandomToken,
-} from '../../bootstrap/compose.ts';
+import { connectToCluster, createCommandAdapters, generateRandomToken } from '../../bootstrap/compose.ts';
 import { createEarlyWarningLog } from '../../bootstrap/early-warnings.ts';
+import { createReportingContext } from '../../bootstrap/reporting.ts';
 import type { PermissionsInput } from '../../commands/permissions.ts';
 import type { Settings } from '../../config/settings.ts';
 import { toPlanRun } from '../../github/context.ts';

@@ -1,0 +1,192 @@
+// Builds the reporters of one run: the job summary, the pull request comment, the commit status and notifications.
+
+import { isReleaseSpec } from '../commands/dispatch.ts';
+import { createCredentialRedactor } from '../config/secrets/without-credentials.ts';
+import type { Settings } from '../config/settings.ts';
+import { isDnsSubdomain } from '../config/text/names.ts';
+import { createGitHubClient, type GitHubClient } from '../github/client.ts';
+import { toPlanRun } from '../github/context.ts';
+import { createGitHubOutbox, type GitHubOutbox } from '../github/outbox.ts';
+import { buildGitHubReporters, type Reporters, type ReportSettings } from '../github/reporters.ts';
+import { createGitHubTimeouts, type GitHubTimeouts } from '../github/time-budget.ts';
+import { createJournal, type Journal } from '../model/journal.ts';
+import type { Rollout } from '../model/rollout.ts';
+import type { ControlSpec, Spec } from '../model/spec.ts';
+import { createNotificationReporter } from '../notifiers/notify.ts';
+import type { Cluster } from '../ports/cluster.ts';
+import type { Reporter } from '../ports/reporter.ts';
+import { createClusterIdLookup } from '../rollout/reconciler/cluster-id.ts';
+import { createReporterGroup, type ReporterGroup } from '../rollout/reconciler/reporting.ts';
+import { systemClock } from '../system/clock.ts';
+import { createHttpClient } from '../system/http/http.ts';
+import { createEarlyWarningLog, type EarlyWarningLog } from './early-warnings.ts';
+import { createFleetReporting, type FleetReporting } from './fleet-reporting.ts';
+import type { Invocation } from './invocation.ts';
+
+interface ClusterLabel {
+  readonly cluster?: string;
+}
+
+export interface ReportingContext {
+  readonly earlyWarnings: EarlyWarningLog;
+  readonly journal: Journal;
+  readonly reporters: Reporters;
+  readonly reports: ReporterGroup;
+  readonly outbox: GitHubOutbox;
+  /** The reporter for Slack and other notification targets, or null if none is configured. */
+  readonly notifier: ReturnType<typeof createRunNotifier>;
+  readonly github: GitHubClient | null;
+  /**
+   * The time limits for GitHub API calls. Code that blocks the job on GitHub runs inside `during`, which applies
+   * shorter limits.
+   */
+  readonly timeouts: GitHubTimeouts;
+  readonly settings: Settings;
+  /** Passes the cluster connection to the reporters that read from the cluster. */
+  readonly onConnected: (cluster: Cluster) => void;
+  readonly fleet: FleetReporting;
+  /** The cluster's name in reports, or an empty object if `cluster-name` is unset. */
+  readonly clusterLabel: ClusterLabel;
+}
+
+export const createInputRedactor = ({ inputs }: Invocation) =>
+  createCredentialRedactor({ inputs: inputs.values, unknownInputs: inputs.unknown, file: null });
+
+const buildReportSettings = (
+  run: Invocation,
+  settings: Settings,
+  spec: Spec | ControlSpec | null,
+  clusterLabel: ClusterLabel,
+): ReportSettings => {
+  // If the configuration was rejected, reports use the raw input. An invalid name may be a misplaced secret, so it is
+  // redacted.
+  const getRedactedInput = (name: string): string | null => {
+    const value = run.inputs.values[name];
+    if (value === undefined) return null;
+    return isDnsSubdomain(value) ? value : createInputRedactor(run)(value);
+  };
+  return {
+    target: {
+      namespace: spec?.namespace ?? getRedactedInput('namespace'),
+      deployment: spec?.deployment ?? getRedactedInput('deployment') ?? '',
+      ...clusterLabel,
+    },
+    clusters: settings.clusters,
+    services: settings.services,
+    comment: settings.comment,
+    commitStatus: settings.commitStatus,
+    podLogs: spec?.podLogs ?? 'off',
+    steers: spec !== null && !isReleaseSpec(spec),
+  };
+};
+
+const createEmptyReporters = (): Reporters => ({ all: [], commentUrl: () => null, reportPath: () => null });
+
+export const createReportingContext = (
+  run: Invocation,
+  settings: Settings,
+  spec: Spec | ControlSpec | null,
+  allow: readonly string[] = [],
+): ReportingContext => {
+  const { context, log } = run;
+  const timeouts = createGitHubTimeouts();
+  const github =
+    settings.githubToken === null
+      ? null
+      : createGitHubClient({ token: settings.githubToken, apiUrl: context.apiUrl, waits: timeouts });
+  const warn = (text: string): void => log.warning(text);
+  const clusterId = createClusterIdLookup();
+  const clusterLabel: ClusterLabel = settings.clusterName === undefined ? {} : { cluster: settings.clusterName };
+  const reportSettings = buildReportSettings(run, settings, spec, clusterLabel);
+  const outbox = createGitHubOutbox({
+    client: github,
+    settings: reportSettings,
+    clusterMark: clusterId.getId,
+    sending: (unsentReports) => run.post?.saveUnsent(unsentReports),
+  });
+  const buildReporters = run.skipsGitHub === true ? createEmptyReporters : buildGitHubReporters;
+  const reporters = buildReporters({
+    client: outbox.client,
+    context,
+    settings: reportSettings,
+    now: systemClock.now,
+    warn,
+    clusterMark: outbox.clusterMark,
+  });
+  const fleet = createFleetReporting({
+    ...run,
+    client: github,
+    settings,
+    workload: spec !== null && isReleaseSpec(spec) ? spec.workload : undefined,
+    now: systemClock.now,
+  });
+  const notifier = createRunNotifier(run, settings, fleet.savedSettings);
+  const allReporters = [outbox.reporter, ...reporters.all, fleet.records];
+  if (notifier !== null) allReporters.push(notifier);
+  const reports = createReporterGroup(allReporters, warn);
+  const onConnected = (cluster: Cluster): void => {
+    clusterId.setCluster(cluster);
+    fleet.onConnected(cluster);
+  };
+  return {
+    earlyWarnings: createEarlyWarningLog(run, allow),
+    journal: createJournal(),
+    reporters,
+    reports,
+    outbox,
+    notifier,
+    github,
+    timeouts,
+    settings,
+    onConnected,
+    clusterLabel,
+    fleet,
+  };
+};
+
+const createRunNotifier = (
+  { environment, context, cancelled, log }: Invocation,
+  { receivers }: Settings,
+  clusterLabel: ClusterLabel,
+) =>
+  createNotificationReporter({
+    ...(receivers ?? { values: {}, headers: {} }),
+    environment,
+    cancelled,
+    run: { ...toPlanRun(context), ...clusterLabel },
+    http: createHttpClient({ environment }),
+    clock: systemClock,
+    warn: (text) => log.warning(text),
+  });
+
+/**
+ * Reports a rollout that this job does not run, and returns true if that succeeded without warnings. It uses separate
+ * reporters, because the job's own reporters replace a pending update with a newer one, and are not awaited.
+ */
+export const reportOtherRollout = async (
+  run: Invocation,
+  settings: Settings,
+  spec: Spec | ControlSpec,
+  cluster: Cluster,
+  rollout: Rollout,
+): Promise<boolean> => {
+  let isComplete = run.skipsGitHub !== true;
+  const warning = (text: string): void => {
+    isComplete = false;
+    run.log.warning(text);
+  };
+  // OpenTelemetry is disabled here, because the job's own reporters send the notifications. A warning about its
+  // environment variables must not count as a failed GitHub report.
+  const environment = { ...run.environment, OTEL_SDK_DISABLED: 'true' };
+  const reporting = createReportingContext({ ...run, environment, log: { ...run.log, warning } }, settings, spec);
+  reporting.onConnected(cluster);
+  const outcome = { kind: 'finished', rollout } as const;
+  const sendReport = (reporter: Reporter): Promise<void> =>
+    rollout.finishedAt === null ? reporter.report(rollout, []) : reporter.conclude(outcome, [], []);
+  const reporters = [...reporting.reporters.all, reporting.fleet.records].filter(({ name }) => name !== 'summary');
+  await createReporterGroup(
+    reporters.map((reporter) => ({ ...reporter, conclude: () => sendReport(reporter) })),
+    warning,
+  ).conclude(outcome, [], []);
+  return isComplete;
+};

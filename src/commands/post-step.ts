@@ -1,0 +1,49 @@
+import type { PostStepResult } from '../controllers/post-step.ts';
+import type { Reason } from '../model/reason.ts';
+import type { Rollout } from '../model/rollout.ts';
+import type { StateStore } from '../ports/state-store.ts';
+import { isTerminalPhase } from '../rollout/machine/stage.ts';
+import type { JobDependencies } from '../rollout/reconciler/context.ts';
+import { runRolloutToEnd } from '../rollout/reconciler/run-to-end.ts';
+import {
+  createContextForSavedRollout,
+  type TakeoverOptions,
+  type TakeoverRefusal,
+  takeOverRollout,
+} from '../rollout/reconciler/takeover.ts';
+import type { Ms } from '../util/units.ts';
+
+const TAKEOVER_RETRY_INTERVAL_MS = 3_000;
+
+/**
+ * Finishes, in the action's post step, a rollout that the main step could not finish. Traffic may still be split, so a
+ * failed takeover is retried until `giveUpAt`. Returns `nothing` if no work is left or another run is doing it.
+ */
+export const finishRolloutInPostStep = async (
+  input: JobDependencies & { readonly store: StateStore },
+  giveUpAt: Ms,
+): Promise<PostStepResult> => {
+  for (;;) {
+    const takeover = await takeOverRollout(input, choosePostStepAction, createContextForSavedRollout);
+    if (takeover.kind === 'taken') {
+      const { rollout, context, first } = takeover;
+      const events = [...first];
+      if (shouldKeepCanaryOnCancel(rollout))
+        events.push({ kind: 'cancel-requested', now: input.clock.now(), wayBackSent: false });
+      return { kind: 'finished', result: await runRolloutToEnd(input, context, rollout, events) };
+    }
+    if (takeover.kind !== 'failed') return { kind: 'nothing' };
+    if (!takeover.canRetry || input.clock.now() >= giveUpAt) return { kind: 'failed', why: takeover.why };
+    await input.clock.sleepUntil(input.clock.now() + TAKEOVER_RETRY_INTERVAL_MS, new AbortController().signal);
+  }
+};
+
+/** `on-cancel: keep` also applies to a rollout that the post step takes over. */
+const shouldKeepCanaryOnCancel = ({ plan, phase, committedAt }: Rollout): boolean =>
+  plan.conduct.onCancel === 'keep' && committedAt === null && phase !== 'rolling-back';
+
+const choosePostStepAction = (saved: Rollout): TakeoverOptions | TakeoverRefusal => {
+  if (isTerminalPhase(saved.phase)) return { declined: 'The main step left the rollout paused or halted' };
+  const why: Reason = { code: 'cancelled', text: 'The workflow run ended before the rollout finished', metric: null };
+  return { why: shouldKeepCanaryOnCancel(saved) ? null : why };
+};
