@@ -38,16 +38,13 @@ export const toEnvironmentVariableName = (name: string): string =>
 const hasFileFlag = ({ name, secret, type }: InputDefinition): boolean =>
   name !== 'kubeconfig' && (secret || type === 'pem' || type === 'yaml');
 
-const formatInputHelp = ({ description, default: fallback, actionDefault, allowed, type }: InputDefinition): string =>
-  [
-    description,
-    type === 'choice' && allowed !== null ? `One of: ${allowed.join(', ')}.` : null,
-    // The help omits an `actionDefault`, because only the GitHub runner applies it.
-    fallback === null || actionDefault !== null ? null : `Default: ${fallback}.`,
-  ]
-    .filter((part) => part !== null)
-    .join(' ')
-    .replaceAll('`', '');
+const formatInputHelp = ({ description, default: fallback, actionDefault, allowed, type }: InputDefinition): string => {
+  const sentences = [description];
+  if (type === 'choice' && allowed !== null) sentences.push(`One of: ${allowed.join(', ')}.`);
+  // The help omits an `actionDefault`, because only the GitHub runner applies it.
+  if (fallback !== null && actionDefault === null) sentences.push(`Default: ${fallback}.`);
+  return sentences.join(' ').replaceAll('`', '');
+};
 
 const buildValueOption = (input: InputDefinition): Option => {
   const { name, type } = input;
@@ -70,24 +67,28 @@ const buildOptionsForInput = (input: InputDefinition): readonly Option[] => {
 };
 
 /** Builds a flag for every input. The help lists only those in `helpInputs`. */
-export const buildAllInputOptions = (helpInputs: readonly string[] | 'all'): readonly Option[] =>
-  INPUT_GROUPS.flatMap(({ title, inputs }) =>
-    inputs
-      .filter((input) => FLAG_INPUTS.includes(input) && !KUBECTL_INPUTS.includes(input.name))
-      .flatMap((input) =>
-        buildOptionsForInput(input).map((option) =>
-          helpInputs === 'all'
-            ? option.helpGroup(`${title}:`)
-            : option.hideHelp(option.hidden || !helpInputs.includes(input.name)),
-        ),
-      ),
-  );
+export const buildAllInputOptions = (helpInputs: readonly string[] | 'all'): readonly Option[] => {
+  const options: Option[] = [];
+  for (const { title, inputs } of INPUT_GROUPS) {
+    for (const input of inputs) {
+      if (!FLAG_INPUTS.includes(input) || KUBECTL_INPUTS.includes(input.name)) continue;
+      for (const option of buildOptionsForInput(input)) {
+        if (helpInputs === 'all') option.helpGroup(`${title}:`);
+        else option.hideHelp(option.hidden || !helpInputs.includes(input.name));
+        options.push(option);
+      }
+    }
+  }
+  return options;
+};
 
 const toCamelCaseOptionKey = (flag: string): string =>
   flag.replace(/-(\w)/g, (_, letter: string) => letter.toUpperCase());
 
-const stringifyFlagValue = (value: unknown): string | undefined =>
-  value === undefined ? undefined : Array.isArray(value) ? value.join('\n') : String(value);
+const stringifyFlagValue = (value: unknown): string | undefined => {
+  if (value === undefined) return undefined;
+  return Array.isArray(value) ? value.join('\n') : String(value);
+};
 
 /** Error messages do not include the path, because the user may have passed the secret itself by mistake. */
 const readFlagFile = (flag: string, path: string): Result<string, string> => {
@@ -106,10 +107,8 @@ const readFlagOrVariable = (
   options: ParsedOptions,
   environment: EnvironmentVariables,
 ): Result<string, string> => {
-  const [value, path] = [
-    stringifyFlagValue(options[toCamelCaseOptionKey(name)]),
-    stringifyFlagValue(options[toCamelCaseOptionKey(`${name}-file`)]),
-  ];
+  const value = stringifyFlagValue(options[toCamelCaseOptionKey(name)]);
+  const path = stringifyFlagValue(options[toCamelCaseOptionKey(`${name}-file`)]);
   if (path === undefined) return ok(value ?? environment[toEnvironmentVariableName(name)] ?? '');
   if (value !== undefined) return problem(`--${name} cannot be combined with --${name}-file. Remove one of them`);
   return readFlagFile(`${name}-file`, path);
@@ -171,7 +170,8 @@ export const readInputsFromFlags = (
   workspace: string,
 ): FlagInputs => {
   const values: Record<string, string> = {};
-  const [errors, namedPaths]: [string[], string[]] = [[], []];
+  const errors: string[] = [];
+  const namedPaths: string[] = [];
   for (const input of FLAG_INPUTS) {
     const inputValue = readFlagOrVariable(input, options, environment);
     if (!inputValue.ok) errors.push(inputValue.problem);

@@ -8,8 +8,10 @@ import type { CliContext } from './subcommand.ts';
 export const runMigrateSubcommand = async (cli: CliContext): Promise<number> => {
   const translation = await runMigrateCommand(cli.run);
   const outcome = toMigrationOutcome(translation);
-  if (translation.ok)
-    cli.terminal[isJsonOutput(cli) ? 'err' : 'out'](markdownToPlainText(renderMigrationLog(translation.value)));
+  if (translation.ok) {
+    const print = isJsonOutput(cli) ? cli.terminal.err : cli.terminal.out;
+    print(markdownToPlainText(renderMigrationLog(translation.value)));
+  }
   if (!translation.ok || isJsonOutput(cli)) printOutcome(cli, { outcome, pods: [] });
   return getCliExitCode(outcome, true);
 };

@@ -57,10 +57,12 @@ const addSubcommand = (
   subcommand: Subcommand,
   run: (parsedOptions: ParsedOptions) => Promise<void>,
 ): void => {
+  const description = [`${subcommand.summary}.`];
+  if (subcommand.details !== undefined) description.push(subcommand.details);
   const command = root
     .command(subcommand.name)
     .summary(subcommand.summary)
-    .description([`${subcommand.summary}.`, subcommand.details ?? []].flat().join(' '))
+    .description(description.join(' '))
     .argument('[deployment]', 'The same as --deployment.')
     .showHelpAfterError(`Run \`${root.name()} ${subcommand.name} --help\` for usage.`)
     .addHelpText('after', formatHelpExamples(subcommand.examples, `${root.name()} ${subcommand.name}`));

@@ -25,13 +25,14 @@ const formatRolloutName = ({ namespace, deployment }: RolloutEntry): string => `
 const NO_ROLLOUT_TEXT = 'No rollout is open';
 
 /** Formats one status line for each rollout, with its metrics. */
-const formatStatusLines = (entries: readonly RolloutEntry[], now: Ms): readonly string[] =>
-  entries.length === 0
-    ? [NO_ROLLOUT_TEXT]
-    : entries.map((entry) => {
-        const metrics = entry.rollout?.phase === 'progressing' ? describeAllMetrics(entry.rollout, now) : '';
-        return `${formatStatusEntryTitle(entry, now)}${metrics === '' ? '' : `. ${metrics}`}`;
-      });
+const formatStatusLines = (entries: readonly RolloutEntry[], now: Ms): readonly string[] => {
+  if (entries.length === 0) return [NO_ROLLOUT_TEXT];
+  return entries.map((entry) => {
+    const title = formatStatusEntryTitle(entry, now);
+    const metrics = entry.rollout?.phase === 'progressing' ? describeAllMetrics(entry.rollout, now) : '';
+    return metrics === '' ? title : `${title}. ${metrics}`;
+  });
+};
 
 /**
  * On a terminal, the status view is redrawn. Otherwise each change is printed as a line of text or a single-line JSON
@@ -45,25 +46,30 @@ const createStatusPrinter = (
   let previousEntries: readonly RolloutEntry[] = [];
   return ({ result, reporting }, entries) => {
     const now = systemClock.now();
+    if (isJsonOutput(cli)) {
+      const json = toLogSafeJson(buildResultJson(result, reporting));
+      if (!printedLines.includes(json)) out(json);
+      printedLines = [json];
+      return;
+    }
+
     // A rollout's state is deleted when it ends, so only its last polled phase can be shown.
-    for (const endedEntry of previousEntries.filter(
-      (entry) => !entries.map(formatRolloutName).includes(formatRolloutName(entry)),
-    ))
-      if (!isJsonOutput(cli))
-        out(
-          `${formatClockTime(now)}  ${formatRolloutName(endedEntry)} has ended. Last seen: ${rewordMessageForCli(formatStatusEntryTitle(endedEntry, now), cli.name)}`,
-        );
+    const openNames = entries.map(formatRolloutName);
+    for (const entry of previousEntries) {
+      if (openNames.includes(formatRolloutName(entry))) continue;
+      const lastTitle = rewordMessageForCli(formatStatusEntryTitle(entry, now), cli.name);
+      out(`${formatClockTime(now)}  ${formatRolloutName(entry)} has ended. Last seen: ${lastTitle}`);
+    }
     previousEntries = entries;
-    if (isLive && !isJsonOutput(cli)) {
+
+    if (isLive) {
       const views =
         entries.length === 0 ? [NO_ROLLOUT_TEXT] : entries.map((entry) => renderStatusEntry(entry, now, paint));
-      return draw(`\n${[...views, paint('dim', 'Ctrl-C stops watching, and changes nothing')].join('\n\n')}`);
+      draw(`\n${[...views, paint('dim', 'Ctrl-C stops watching, and changes nothing')].join('\n\n')}`);
+      return;
     }
-    const lines = isJsonOutput(cli)
-      ? [toLogSafeJson(buildResultJson(result, reporting))]
-      : formatStatusLines(entries, now);
-    for (const line of lines)
-      if (!printedLines.includes(line)) out(isJsonOutput(cli) ? line : `${formatClockTime(now)}  ${line}`);
+    const lines = formatStatusLines(entries, now);
+    for (const line of lines) if (!printedLines.includes(line)) out(`${formatClockTime(now)}  ${line}`);
     printedLines = lines;
   };
 };
@@ -81,7 +87,8 @@ const watchRollouts = async (
   const releaseKeyboard = cli.terminal.isLive ? captureKeyboardInput(cli) : () => undefined;
   const cancellation = new Promise<null>((resolve) => cancelled.addEventListener('abort', () => resolve(null)));
   let wasClusterReachable = true;
-  for (let pollResult: ExecutionResult | null = firstResult; pollResult !== null && !cancelled.aborted; ) {
+  let pollResult: ExecutionResult | null = firstResult;
+  while (pollResult !== null && !cancelled.aborted) {
     const entries = getListedRollouts(pollResult);
     if (entries !== null) printStatus(pollResult, entries);
     else if (wasClusterReachable) {

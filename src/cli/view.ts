@@ -83,10 +83,11 @@ const formatMetricCell = (metric: StepMetric, version: VersionRole): string => {
  */
 const formatMetricName = ({ plan, metrics }: Rollout, name: string): string => {
   const spec = plan.metrics.find((candidate) => candidate.name === name);
+  const shortName = toSafeSingleLine(name, MAX_NAME_LENGTH);
+  if (spec?.kind !== 'latency') return toSafeSingleLine(shortName);
   const bound = metrics.find((candidate) => candidate.name === name)?.streams[0]?.bound ?? null;
-  const boundSuffix =
-    spec?.kind !== 'latency' ? '' : bound === null ? ' (slow)' : ` > ${formatNumber(bound, spec.unit ?? '')}`;
-  return toSafeSingleLine(`${toSafeSingleLine(name, MAX_NAME_LENGTH)}${boundSuffix}`);
+  const boundText = bound === null ? '(slow)' : `> ${formatNumber(bound, spec.unit ?? '')}`;
+  return toSafeSingleLine(`${shortName} ${boundText}`);
 };
 
 /**
@@ -127,9 +128,8 @@ const buildPodRows = ({ observation, pods }: Rollout): readonly TableRow[] => {
     ],
     note: failure === undefined ? undefined : ['red', toSafeSingleLine(failure, MAX_NAME_LENGTH)],
   };
-  return pods === undefined
-    ? [readyRow]
-    : [readyRow, { cells: ['restarts', ...VERSIONS.map((version) => `${pods[version].restarts}`)] }];
+  if (pods === undefined) return [readyRow];
+  return [readyRow, { cells: ['restarts', ...VERSIONS.map((version) => `${pods[version].restarts}`)] }];
 };
 
 /** A value column fits `0.089% (8/9,000)`, so that the columns do not shift as the counts grow. */
@@ -175,9 +175,9 @@ export const formatStatusEntryTitle = (entry: RolloutEntry, now: Ms): string => 
   return entry.rollout === null ? line : `${line}. Orphaned: no process is running it. \`sweep\` recovers it`;
 };
 
-export const renderStatusEntry = (entry: RolloutEntry, now: Ms, paint: Colorize): string =>
-  [
-    paint('bold', formatStatusEntryTitle(entry, now)),
-    ...(entry.note === null ? [] : [toSafeSingleLine(entry.note)]),
-    ...(entry.rollout === null ? [] : formatRolloutViewBody(entry.rollout, now, paint)),
-  ].join('\n');
+export const renderStatusEntry = (entry: RolloutEntry, now: Ms, paint: Colorize): string => {
+  const lines = [paint('bold', formatStatusEntryTitle(entry, now))];
+  if (entry.note !== null) lines.push(toSafeSingleLine(entry.note));
+  if (entry.rollout !== null) lines.push(...formatRolloutViewBody(entry.rollout, now, paint));
+  return lines.join('\n');
+};

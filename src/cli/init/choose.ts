@@ -25,8 +25,8 @@ export const promptForChoice = async <Value>(
   const [first] = choices;
   if (choices.length === 1) return ok(first.value);
   if (!terminal.isInteractive) {
-    const overflowLine = choices.length > MAX_LISTED_CHOICES ? [`and ${choices.length - MAX_LISTED_CHOICES} more`] : [];
-    const lines = [...choices.slice(0, MAX_LISTED_CHOICES).map(({ flags }) => flags), ...overflowLine];
+    const lines = choices.slice(0, MAX_LISTED_CHOICES).map(({ flags }) => flags);
+    if (choices.length > MAX_LISTED_CHOICES) lines.push(`and ${choices.length - MAX_LISTED_CHOICES} more`);
     return problem(
       `Found more than one ${noun}, and there is no terminal to ask. Add one of:\n  ${lines.join('\n  ')}`,
     );

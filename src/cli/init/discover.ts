@@ -1,6 +1,6 @@
 // Fills in the inputs that the flags of `init` leave out, by reading the cluster. Nothing is written to the cluster.
 
-import { ADAPTER_CATALOG } from '../../bootstrap/configure.ts';
+import { ADAPTER_CATALOG, isReleaseConfig, listConfigErrors } from '../../bootstrap/configure.ts';
 import { readWorkspaceFile } from '../../bootstrap/files/workspace-file.ts';
 import type { PermissionsInput } from '../../commands/permissions.ts';
 import { type ConfigResult, parseConfigToSpec } from '../../config/read.ts';
@@ -46,7 +46,7 @@ export const buildDiscoveryInput = async (
   cluster: ConnectedCluster,
 ): Promise<Result<InputWithPaths & PermissionsInput, StopReason>> => {
   const config = parseConfigFromFlags(cli, values);
-  if (!('spec' in config)) return problem(buildInvalidConfigRejection('issues' in config ? config.issues : []));
+  if (!isReleaseConfig(config)) return problem(buildInvalidConfigRejection(listConfigErrors(config)));
   const input = await buildCliPreflightInput(cli, config, cluster);
   return ok({ ...input, ...(await buildPreflightContext(input)) });
 };
@@ -137,11 +137,11 @@ const withDiscoveredMetrics = async (
   if ('metrics' in values) return ok(valuesWithProvider);
   // Metrics derived from the app's own counter are also named after a preset, so the preset is tested before it is
   // used.
-  const guessedPreset = choice.value.hasData ? choice.value.preset : null;
-  const preset =
-    guessedPreset !== null && (await probeProvider({ ...provider, ...toPresetInput(guessedPreset) })).hasData
-      ? guessedPreset
-      : 'auto';
+  let preset = 'auto';
+  if (choice.value.hasData && choice.value.preset !== null) {
+    const probe = await probeProvider({ ...provider, ...toPresetInput(choice.value.preset) });
+    if (probe.hasData) preset = choice.value.preset;
+  }
   printDiscoveredValue(cli, 'Preset', preset);
   return ok({ ...valuesWithProvider, ...toPresetInput(preset) });
 };
@@ -178,7 +178,8 @@ export const discoverReleaseInputs = async (
   // `metrics` is left out of route discovery, because it fails validation until a metrics provider is found.
   const { metrics: _metrics, ...withoutMetrics } = targetValues;
   const input = await buildDiscoveryInput(cli, withoutMetrics, cluster);
-  const route = input.ok ? await discoverServiceAndRoute(cli, input.value) : input;
+  if (!input.ok) return input;
+  const route = await discoverServiceAndRoute(cli, input.value);
   if (!route.ok) return route;
   const { service, isServiceNeeded, routes } = route.value;
   printDiscoveredValue(cli, 'Service', service ?? 'none');
@@ -192,7 +193,6 @@ export const discoverReleaseInputs = async (
     ...valuesWithRoute,
     ...suggestReplicaWeights(valuesWithRoute, asBuiltInKind('Deployment', deployment.value).spec?.replicas ?? 1),
   };
-  return cli.options['withoutMetrics'] === true
-    ? ok(values)
-    : withDiscoveredMetrics(cli, values, cluster, deployment.value);
+  if (cli.options['withoutMetrics'] === true) return ok(values);
+  return withDiscoveredMetrics(cli, values, cluster, deployment.value);
 };

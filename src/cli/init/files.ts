@@ -91,13 +91,14 @@ const renderHelmSecretsEnv = (references: readonly SecretReference[]): string =>
     : `        env:\n${indentStepMapping(formatConfigAsYaml(Object.fromEntries(variables)))}`;
 };
 
-const listExtraPermissions = (values: InitInputValues): readonly string[] => [
-  ...(Object.keys(values).some((name) => name.endsWith('-login'))
-    ? ['  id-token: write # cloud authentication\n']
-    : []),
-  ...(/\bworkflow\s*:/.test(values['checks'] ?? '') ? ['  actions: write # workflows in `checks`\n'] : []),
-  ...(values['deployment-record'] === 'true' ? ['  deployments: write # deployment records\n'] : []),
-];
+const listExtraPermissions = (values: InitInputValues): readonly string[] => {
+  const lines: string[] = [];
+  if (Object.keys(values).some((name) => name.endsWith('-login')))
+    lines.push('  id-token: write # cloud authentication\n');
+  if (/\bworkflow\s*:/.test(values['checks'] ?? '')) lines.push('  actions: write # workflows in `checks`\n');
+  if (values['deployment-record'] === 'true') lines.push('  deployments: write # deployment records\n');
+  return lines;
+};
 
 export const buildInitWorkflowFile = (
   values: InitInputValues,

@@ -44,7 +44,8 @@ export const listPrometheusAddresses = (services: readonly KubeObject[]): readon
     servers.some((service) => service.metadata.namespace === metadata.namespace && !isHeadlessService(service));
   return servers
     .filter((service) => !isHeadlessService(service) || !hasRegularServiceInNamespace(service))
-    .flatMap((service) => toPrometheusAddress(service) ?? []);
+    .map(toPrometheusAddress)
+    .filter((address) => address !== null);
 };
 
 export const discoverPrometheusAddresses = async (
@@ -53,14 +54,11 @@ export const discoverPrometheusAddresses = async (
   signal: AbortSignal,
 ): Promise<readonly string[]> => {
   const clusterWideList = await cluster.list(createListRef(SERVICE, ''), signal);
-  const lists =
-    clusterWideList.kind === 'ok'
-      ? [clusterWideList]
-      : await Promise.all(
-          [...new Set([namespace, ...COMMON_PROMETHEUS_NAMESPACES])].map((candidateNamespace) =>
-            cluster.list(createListRef(SERVICE, candidateNamespace), signal),
-          ),
-        );
+  if (clusterWideList.kind === 'ok') return listPrometheusAddresses(clusterWideList.value);
+  const namespaces = [...new Set([namespace, ...COMMON_PROMETHEUS_NAMESPACES])];
+  const lists = await Promise.all(
+    namespaces.map((candidateNamespace) => cluster.list(createListRef(SERVICE, candidateNamespace), signal)),
+  );
   return listPrometheusAddresses(lists.flatMap((list) => (list.kind === 'ok' ? list.value : [])));
 };
 

@@ -44,9 +44,10 @@ const listRouteChoices = async (
   const { cluster, namespace, paths, signal } = input;
   const routesByKind = await Promise.all(
     paths.map(async ({ type, word, router, splits }) => {
-      const listResult = word === null ? null : await cluster.list(createListRef(type, namespace), signal);
-      const routes =
-        listResult?.kind === 'ok' ? listResult.value.filter((route) => splits(route, { namespace, name })) : [];
+      if (word === null) return [];
+      const listResult = await cluster.list(createListRef(type, namespace), signal);
+      if (listResult.kind !== 'ok') return [];
+      const routes = listResult.value.filter((route) => splits(route, { namespace, name }));
       return routes.map(({ metadata }) => ({ router, route: `${word}/${metadata.name}` }));
     }),
   );
@@ -79,9 +80,10 @@ export const discoverServiceAndRoute = async (
   };
   const routeResult = await chooseRouteForWorkload(input, service.value, request, readResult.cache);
   if (routeResult.ok) {
-    const routes = routeResult.value.routes.map(({ namespace, name }, index) =>
-      [routeResult.value.words[index], ...(namespace === input.namespace ? [] : [namespace]), name].join('/'),
-    );
+    const routes = routeResult.value.routes.map(({ namespace, name }, index) => {
+      const qualifiedName = namespace === input.namespace ? name : `${namespace}/${name}`;
+      return [routeResult.value.words[index], qualifiedName].join('/');
+    });
     return ok({ ...serviceInfo, routes: routes.length === 0 ? [routeResult.value.router.name] : routes });
   }
   const { rule, code, message } = routeResult.problem;

@@ -76,13 +76,20 @@ const BARE_FIELD = compileOverlappingRegex(
   String.raw`(?<![\w-])(?<name>[\w-]+): +(?![{[|>])(?:(?:Bearer|Basic) )?${BARE_VALUE}`,
 );
 
-const matchSecretSpans = (pattern: RegExp, text: string, isSecret: (name: string) => boolean): readonly SecretSpan[] =>
-  [...text.matchAll(pattern)].flatMap(({ groups = {}, indices }) => {
+const matchSecretSpans = (
+  pattern: RegExp,
+  text: string,
+  isSecret: (name: string) => boolean,
+): readonly SecretSpan[] => {
+  const spans: SecretSpan[] = [];
+  for (const { groups = {}, indices } of text.matchAll(pattern)) {
     const { name, value = '' } = groups;
+    if ((name !== undefined && !isSecret(name)) || isNonSecretValue(value)) continue;
     const [start, end] = indices?.groups?.['value'] ?? [0, 0];
-    if ((name !== undefined && !isSecret(name)) || isNonSecretValue(value)) return [];
-    return [{ start, end, label: name ?? 'credentials' }];
-  });
+    spans.push({ start, end, label: name ?? 'credentials' });
+  }
+  return spans;
+};
 
 /** Sorts the secret spans by position, and merges those that overlap. */
 export const mergeOverlappingSpans = (spans: readonly SecretSpan[]): readonly SecretSpan[] => {
@@ -110,10 +117,12 @@ const withMaskedValues = (
 ): readonly SecretSpan[] => {
   const overlapsKnownSpan = ({ start, end }: SecretSpan): boolean =>
     spans.some((span) => start < span.end && span.start < end);
-  const extraSpans = maskedValues.flatMap((value) => {
-    const occurrences = isNonSecretValue(value) ? [] : findSubstringSpans(text, value);
-    return occurrences.some(overlapsKnownSpan) ? [] : occurrences;
-  });
+  const extraSpans: SecretSpan[] = [];
+  for (const value of maskedValues) {
+    if (isNonSecretValue(value)) continue;
+    const occurrences = findSubstringSpans(text, value);
+    if (!occurrences.some(overlapsKnownSpan)) extraSpans.push(...occurrences);
+  }
   return mergeOverlappingSpans([...spans, ...extraSpans]);
 };
 

@@ -40,16 +40,14 @@ export const selectDeploymentToRelease = async (
         null,
       ),
     );
-  const clusterWideList =
-    requestedNamespace === undefined && filterCandidates(namespaceList.value).length === 0
-      ? await cluster.list(createListRef(DEPLOYMENT, ''), cancelled)
-      : null;
-  const candidates =
-    clusterWideList?.kind === 'ok'
-      ? filterCandidates(clusterWideList.value).filter(
-          (candidate) => name !== undefined || !isInSystemNamespace(candidate),
-        )
-      : filterCandidates(namespaceList.value);
+  let candidates = filterCandidates(namespaceList.value);
+  if (requestedNamespace === undefined && candidates.length === 0) {
+    const clusterWideList = await cluster.list(createListRef(DEPLOYMENT, ''), cancelled);
+    if (clusterWideList.kind === 'ok')
+      candidates = filterCandidates(clusterWideList.value).filter(
+        (candidate) => name !== undefined || !isInSystemNamespace(candidate),
+      );
+  }
   const [first, ...others] = candidates.map((value) => {
     const { namespace: deploymentNamespace = namespace, name: label } = value.metadata;
     return {
@@ -86,7 +84,6 @@ export const selectImageRepository = async (
     (mainContainers.length > 0 ? mainContainers : containers).map(({ image = '' }) => stripImageTagAndDigest(image)),
   );
   const [first, ...others] = [...repositories].map((value) => ({ value, label: value, flags: `--image ${value}` }));
-  return first === undefined
-    ? problem('The Deployment has no containers')
-    : promptForChoice(cli, 'image', [first, ...others]);
+  if (first === undefined) return problem('The Deployment has no containers');
+  return promptForChoice(cli, 'image', [first, ...others]);
 };

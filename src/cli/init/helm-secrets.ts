@@ -81,18 +81,22 @@ const isRandomLookingValue = (value: string): boolean => findRandomLookingString
 const SET_PAIR_PATTERN = /(?<path>[^=,]+)=(?<value>\{[^}]*\}(?=,|$)|(?:\\.|[^,\\])*)/dgs;
 const SINGLE_PAIR_PATTERN = /^(?<path>[^=]+)=(?<value>.*)$/dgs;
 
-const findSecretsInSetPairs = (flag: string, text: string): readonly SecretSpan[] =>
-  [...text.matchAll(/json|literal/.test(flag) ? SINGLE_PAIR_PATTERN : SET_PAIR_PATTERN)].flatMap(
-    ({ groups = {}, indices }) => {
-      const { path = '', value = '' } = groups;
-      const [start, end] = indices?.groups?.['value'] ?? [0, 0];
-      if (isNonSecretValue(value)) return [];
-      if (isSecretHelmValue(path, value)) return [{ start, end, label: path }];
-      return findSecretSpans(value, 'text').map((span) =>
-        offsetSpan({ ...span, label: `${path} ${span.label}` }, start),
-      );
-    },
-  );
+const findSecretsInSetPairs = (flag: string, text: string): readonly SecretSpan[] => {
+  const pairPattern = /json|literal/.test(flag) ? SINGLE_PAIR_PATTERN : SET_PAIR_PATTERN;
+  const spans: SecretSpan[] = [];
+  for (const { groups = {}, indices } of text.matchAll(pairPattern)) {
+    const { path = '', value = '' } = groups;
+    if (isNonSecretValue(value)) continue;
+    const [start, end] = indices?.groups?.['value'] ?? [0, 0];
+    if (isSecretHelmValue(path, value)) {
+      spans.push({ start, end, label: path });
+      continue;
+    }
+    for (const span of findSecretSpans(value, 'text'))
+      spans.push(offsetSpan({ ...span, label: `${path} ${span.label}` }, start));
+  }
+  return spans;
+};
 
 const offsetSpan = (span: SecretSpan, offset: number): SecretSpan => ({
   ...span,

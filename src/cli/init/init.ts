@@ -36,15 +36,16 @@ const getActionRef = ({ options }: CliContext): string => String(options['action
  * or `trunk`, and otherwise `main`.
  */
 const readDefaultGitBranch = (workspace: string): string => {
-  const branches = ['refs/remotes/origin/HEAD', 'HEAD'].flatMap((file) => {
+  for (const file of ['refs/remotes/origin/HEAD', 'HEAD']) {
     try {
       const text = readFileSync(join(workspace, '.git', file), 'utf8');
-      return /^ref: refs\/(?:remotes\/origin\/(\S+)|heads\/(main|master|trunk)$)/m.exec(text)?.slice(1).join('') ?? [];
+      const match = /^ref: refs\/(?:remotes\/origin\/(\S+)|heads\/(main|master|trunk)$)/m.exec(text);
+      if (match !== null) return match.slice(1).join('');
     } catch {
-      return [];
+      // The file is missing if the repository has no remote, or if the workspace is not a Git checkout.
     }
-  });
-  return branches[0] ?? 'main';
+  }
+  return 'main';
 };
 
 const findOverwriteError = ({ workspace, options }: CliContext, paths: readonly string[]): string | null => {
@@ -62,7 +63,8 @@ const validateInitFlags = (cli: CliContext): string | null => {
   if (cli.options['withoutMetrics'] === true && 'metrics' in values)
     return '--without-metrics cannot be combined with --metrics. Remove one of them';
   const pathError = findWorkspacePathProblem(config);
-  return pathError === null ? findOverwriteError(cli, [config, getRbacFilePath(values)]) : `--config: ${pathError}`;
+  if (pathError !== null) return `--config: ${pathError}`;
+  return findOverwriteError(cli, [config, getRbacFilePath(values)]);
 };
 
 const generateInitFiles = async (
@@ -112,8 +114,14 @@ const quoteWithSecretVariables = (text: string): string =>
     .map((part, index) => (index % 2 === 1 ? `"$${part}"` : part && quoteShellWord(part)))
     .join('');
 
-const formatInputsAsFlags = (values: InitInputValues, names: readonly string[]): readonly string[] =>
-  names.flatMap((name) => (values[name] === undefined ? [] : `--${name} ${quoteWithSecretVariables(values[name])}`));
+const formatInputsAsFlags = (values: InitInputValues, names: readonly string[]): readonly string[] => {
+  const flags: string[] = [];
+  for (const name of names) {
+    const value = values[name];
+    if (value !== undefined) flags.push(`--${name} ${quoteWithSecretVariables(value)}`);
+  }
+  return flags;
+};
 
 /** Paths are shown relative to the current directory, which may be below the repository root. */
 const toPathFromCurrentDirectory = ({ workspace }: CliContext, path: string): string =>
@@ -139,10 +147,9 @@ const formatInitNextSteps = (cli: CliContext, values: InitInputValues, workflow:
   const paths = config === undefined ? {} : { config: toPathFromCurrentDirectory(cli, config) };
   const flags = formatInputsAsFlags({ ...values, ...paths }, ['config', ...listWorkflowOnlyInputs(values)]);
   const secrets = listRepositorySecretNames(values);
-  const edits = [
-    ...(getActionRef(cli).startsWith('OWNER/') ? ['replace OWNER with the account that hosts the action'] : []),
-    ...(image === undefined ? [] : ["add your job that pushes the image with the commit's SHA as its tag"]),
-  ];
+  const edits: string[] = [];
+  if (getActionRef(cli).startsWith('OWNER/')) edits.push('replace OWNER with the account that hosts the action');
+  if (image !== undefined) edits.push("add your job that pushes the image with the commit's SHA as its tag");
   return `
 Next:
   # 1. Create the ServiceAccount and its permissions

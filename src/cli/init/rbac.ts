@@ -1,6 +1,6 @@
 // The `rbac` subcommand prints the ServiceAccount and the RBAC permissions that a configuration needs.
 import { Option } from 'commander';
-import { loadConfiguration } from '../../bootstrap/configure.ts';
+import { isReleaseConfig, listConfigErrors, loadConfiguration } from '../../bootstrap/configure.ts';
 import type { ConnectedCluster } from '../../kube/client/cluster.ts';
 import { getApiGroup } from '../../kube/objects/objects.ts';
 import { buildInvalidConfigRejection } from '../../model/rejection.ts';
@@ -26,13 +26,11 @@ import {
 const PLACEHOLDER_IMAGE = 'app:next';
 
 const readConfigForRbac = ({ run }: CliContext): Result<SpecWithSettings, StopReason> => {
-  const userConfig = loadConfiguration(withInputValues(run, { command: 'plan' }));
   const { values } = run.inputs;
-  const config =
-    'spec' in userConfig || 'image' in values || 'manifest' in values
-      ? userConfig
-      : loadConfiguration(withInputValues(run, { command: 'plan', image: PLACEHOLDER_IMAGE }));
-  return 'spec' in config ? ok(config) : problem(buildInvalidConfigRejection('issues' in config ? config.issues : []));
+  let config = loadConfiguration(withInputValues(run, { command: 'plan' }));
+  if (!isReleaseConfig(config) && !('image' in values) && !('manifest' in values))
+    config = loadConfiguration(withInputValues(run, { command: 'plan', image: PLACEHOLDER_IMAGE }));
+  return isReleaseConfig(config) ? ok(config) : problem(buildInvalidConfigRejection(listConfigErrors(config)));
 };
 
 const BUILT_IN_GROUPS = ['', 'apps', 'autoscaling', 'policy', 'networking.k8s.io', 'metrics.k8s.io'];

@@ -34,12 +34,11 @@ metadata:
 export const buildRbacFileYaml = async (input: PermissionsInput): Promise<string> => {
   const { namespace, spec } = input;
   const { permissions, watchdog } = await listAllReleasePermissions(input);
-  const buildRoleName = (roleNamespace: string): string =>
-    truncateNameWithHash(
-      [CI_SERVICE_ACCOUNT, ...(roleNamespace === namespace ? [] : [namespace]), spec.deployment].join('-'),
-      MAX_NAME_LENGTH,
-    );
-  return [
+  const buildRoleName = (roleNamespace: string): string => {
+    const workloadName = roleNamespace === namespace ? spec.deployment : `${namespace}-${spec.deployment}`;
+    return truncateNameWithHash(`${CI_SERVICE_ACCOUNT}-${workloadName}`, MAX_NAME_LENGTH);
+  };
+  const documents = [
     `# RBAC for canary releases of ${namespace}/${spec.deployment}.\n${formatServiceAccountYaml(CI_SERVICE_ACCOUNT, namespace)}`,
     formatTokenSecretYaml(namespace),
     ...groupPermissionsByNamespace(permissions, namespace).map(([roleNamespace, rolePermissions]) =>
@@ -50,6 +49,7 @@ export const buildRbacFileYaml = async (input: PermissionsInput): Promise<string
         buildRoleName(roleNamespace),
       ),
     ),
-    ...(watchdog === null ? [] : [watchdog]),
-  ].join('---\n');
+  ];
+  if (watchdog !== null) documents.push(watchdog);
+  return documents.join('---\n');
 };
