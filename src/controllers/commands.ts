@@ -1,7 +1,7 @@
 import { formatObjectRef } from '../kube/objects/objects.ts';
 import type { CommandName } from '../model/command.ts';
 import { isControllerReleaseOver } from '../model/external.ts';
-import type { ReleaseSubject, RolloutEntry, RunOutcome } from '../model/outcome.ts';
+import type { RolloutEntry, RunOutcome } from '../model/outcome.ts';
 import { buildRejection, buildRejectionFromFindings } from '../model/rejection.ts';
 import { isCommandForAnotherRollout } from '../model/run-order.ts';
 import type { ControlSpec } from '../model/spec.ts';
@@ -51,10 +51,8 @@ export const findActiveControllerRelease = (input: FollowContext, snapshot: Cont
       createDefaultReleaseNote(snapshot, snapshot.controller.holder(snapshot).name),
     ),
   );
-  return isControllerReleaseOver(getControllerStatus(currentRelease)) ||
-    getControllerStatus(currentRelease).phase === 'unnoticed'
-    ? null
-    : currentRelease;
+  const status = getControllerStatus(currentRelease);
+  return isControllerReleaseOver(status) || status.phase === 'unnoticed' ? null : currentRelease;
 };
 
 export const toControllerRolloutEntry = (
@@ -87,9 +85,8 @@ const explainCommandRejection = (
   if (isResumingUnfollowedRelease && findMissingMetricInputs(input.source, release.note.metrics) !== null)
     return 'no job is following this release, so this job must take over, and its metrics need a provider such as `prometheus`';
   // If the release is not waiting and no job follows it, `resume` only makes this job follow it.
-  return requests.ok || (isResumingUnfollowedRelease && getControllerStatus(release).wait === null)
-    ? null
-    : requests.problem;
+  if (isResumingUnfollowedRelease && getControllerStatus(release).wait === null) return null;
+  return requests.ok ? null : requests.problem;
 };
 
 const buildCommandSentOutcome = (release: TrackedRelease, name: CommandName, failed = false): RunOutcome => ({
@@ -158,9 +155,10 @@ export const sendCommandToController = async (
     deployment: spec.deployment ?? '',
     images: [],
   };
+  const { snapshots } = await listControllerObjects(input, subject.namespace);
   const controllerObject = await findControllerObjectByName(
     input,
-    (await listControllerObjects(input, subject.namespace)).snapshots,
+    snapshots,
     subject.deployment,
     spec.followed?.isKindNamed,
   );
@@ -180,18 +178,15 @@ export const sendCommandToController = async (
         subject,
       ),
     );
-  return applyCommandToRelease(input, pollResponse.value, name, subject);
-};
 
-const applyCommandToRelease = async (
-  input: ControllerCommandInput,
-  snapshot: ControllerPoll,
-  name: CommandName,
-  subject: ReleaseSubject,
-): Promise<JobResult> => {
+  const snapshot = pollResponse.value;
   const release = findActiveControllerRelease(input, snapshot);
-  const finishedOutcome = release === null ? reportFinishedReleaseOnResume(input, snapshot, name) : null;
-  if (finishedOutcome !== null) return finishedOutcome;
+  if (release === null && name === 'resume') {
+    // A job that continues after `until` needs the release's outcome, even if the controller finished first.
+    const finishedRelease = findOwnFinishedRelease(input, snapshot);
+    if (finishedRelease !== null)
+      return followControllerRelease(input, finishedRelease, { until: null, onCancel: 'keep', endsAt: 0 });
+  }
   const isOwnReleaseOver = release === null || explainReleaseOfAnotherRun(input, release) !== null;
   if (isOwnReleaseOver && (name === 'resume' || name === 'promote') && wasOwnReleasePromoted(input, snapshot)) {
     const reason = createReason('already-running', "This run's release is already promoted");
@@ -208,31 +203,22 @@ const applyCommandToRelease = async (
   const rejectionReason = explainCommandRejection(input, release, name);
   if (rejectionReason !== null)
     return toJobResult(buildRejection('command-refused', formatCommandRejection(rejectionReason), subject));
-  const { by, commandId: id, rolloutId, spec } = input;
+
+  const { by, commandId: id, rolloutId } = input;
   const isRepeat = name === 'resume' && isRerunAtUntilGate(input, release, spec.until);
   const isNeeded = !isRepeat && buildControllerCommandRequests(release, getControllerStatus(release), name).ok;
-  const updatedRelease = isNeeded
-    ? await executeControllerCommand(input, release, { name, by, id, rolloutId, raw: name })
-    : release;
+  let updatedRelease = release;
+  if (isNeeded) updatedRelease = await executeControllerCommand(input, release, { name, by, id, rolloutId, raw: name });
   const failureReason = updatedRelease.note.asked.find((command) => command.id === id)?.refused ?? null;
-  return failureReason === null
-    ? followReleaseAfterCommand(input, updatedRelease, name)
-    : toJobResult(buildRejection('command-refused', formatCommandRejection(failureReason), subject));
+  if (failureReason !== null)
+    return toJobResult(buildRejection('command-refused', formatCommandRejection(failureReason), subject));
+  return followReleaseAfterCommand(input, updatedRelease, name);
 };
 
-/**
- * Reports the outcome of a release that ended before `resume` ran. A job that continues after `until` needs that
- * outcome even if the controller finished first.
- */
-const reportFinishedReleaseOnResume = (
-  input: ControllerCommandInput,
-  snapshot: ControllerPoll,
-  name: CommandName,
-): Promise<JobResult> | null => {
+/** Returns the finished release that the object's annotation describes, or null if this job may not control it. */
+const findOwnFinishedRelease = (input: ControllerCommandInput, snapshot: ControllerPoll): TrackedRelease | null => {
   const note = readReleaseNote(snapshot.object);
-  if (name !== 'resume' || note === null || isCommandForAnotherRollout(input.run, note.run)) return null;
+  if (note === null || isCommandForAnotherRollout(input.run, note.run)) return null;
   const release = restoreTrackedRelease(input, snapshot, note);
-  return input.mayNotSteer(release.rollout) === null
-    ? followControllerRelease(input, release, { until: null, onCancel: 'keep', endsAt: 0 })
-    : null;
+  return input.mayNotSteer(release.rollout) === null ? release : null;
 };

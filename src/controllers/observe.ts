@@ -67,20 +67,22 @@ export const listControllerObjects = async (
       answer: await cluster.list(createListRef(controller.kind, namespace), signal()),
     })),
   );
-  const findOwningController = (listedController: ExternalController, object: KubeObject): ExternalController =>
-    controllers.find(
-      (controller) => controller.kind.plural === listedController.kind.plural && controller.owns(object),
-    ) ?? listedController;
-  return {
-    snapshots: responses.flatMap(({ controller, answer }) =>
-      answer.kind === 'ok'
-        ? answer.value.map((object) => createInitialSnapshot(findOwningController(controller, object), object))
-        : [],
-    ),
-    unread: responses.flatMap(({ controller, answer }) =>
-      answer.kind === 'ok' || answer.kind === 'missing' ? [] : [{ controller, problem: answer }],
-    ),
-  };
+  const snapshots: ControllerPoll[] = [];
+  const unread: ControllerListing['unread'][number][] = [];
+  for (const { controller, answer } of responses) {
+    if (answer.kind === 'missing') continue;
+    if (answer.kind !== 'ok') {
+      unread.push({ controller, problem: answer });
+      continue;
+    }
+    for (const object of answer.value) {
+      const owner = controllers.find(
+        (candidate) => candidate.kind.plural === controller.kind.plural && candidate.owns(object),
+      );
+      snapshots.push(createInitialSnapshot(owner ?? controller, object));
+    }
+  }
+  return { snapshots, unread };
 };
 
 /**
@@ -99,7 +101,8 @@ export const findControllerObjectByName = async (
   });
   const matchByName = snapshots.find(({ ref }) => ref.name === name);
   if (isKindNamed) return matchByName ?? matchByDeployment ?? null;
-  if (matchByDeployment !== undefined || matchByName === undefined) return matchByDeployment ?? null;
+  if (matchByDeployment !== undefined) return matchByDeployment;
+  if (matchByName === undefined) return null;
   const deploymentResponse = await cluster.read(
     createObjectRef(DEPLOYMENT, matchByName.ref.namespace, name),
     createApiCallTimeout(),
@@ -132,9 +135,8 @@ const readRelatedObjects = async (
     };
   }
   const readResult = await readObjectsIntoCache(input.cluster, refs, createCancellableTimeout(input));
-  return readResult.kind === 'failed'
-    ? readResult.problem
-    : readRelatedObjects(input, { ...snapshot, cache: mergeCaches(cache, readResult.cache) });
+  if (readResult.kind === 'failed') return readResult.problem;
+  return readRelatedObjects(input, { ...snapshot, cache: mergeCaches(cache, readResult.cache) });
 };
 
 /**
@@ -220,10 +222,8 @@ export const buildControllerObservation = (snapshot: ControllerPoll): Observatio
 
 /** Adapts a `Workload` for metric queries, so that stable and canary refer to the external controller's pods. */
 export const createControllerWorkload = (base: Workload, snapshot: ControllerPoll): Workload => {
-  const [stable, canary] = [
-    listControllerVersionPods(snapshot, 'stable'),
-    listControllerVersionPods(snapshot, 'canary'),
-  ];
+  const stable = listControllerVersionPods(snapshot, 'stable');
+  const canary = listControllerVersionPods(snapshot, 'canary');
   return {
     ...base,
     observe: () => buildControllerObservation(snapshot),

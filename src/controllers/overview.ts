@@ -41,15 +41,13 @@ const sweepFinishedRelease = async (input: FollowContext, release: TrackedReleas
   const shouldRetryReport = !isReported && note.tries + 1 < MAX_REPORT_ATTEMPTS;
   if (shouldRetryReport) await saveReleaseNote(input, { ...release, note: { ...note, tries: note.tries + 1 } });
   const cleanedRelease = await cleanUpControllerObject(input, release, shouldRetryReport);
-  const text = isReported
-    ? 'Finished. The result was reported'
-    : `Finished. The result could not be reported${shouldRetryReport ? '. The next sweep tries again' : ''}`;
+
+  let text = isReported ? 'Finished. The result was reported' : 'Finished. The result could not be reported';
+  if (shouldRetryReport) text += '. The next sweep tries again';
   const isCleanedUp = cleanedRelease === release;
+  if (!isCleanedUp) text += `; ${cleanedRelease.rollout.warnings.at(-1)}`;
   return {
-    ...toControllerRolloutEntry(
-      cleanedRelease,
-      isCleanedUp ? text : `${text}; ${cleanedRelease.rollout.warnings.at(-1)}`,
-    ),
+    ...toControllerRolloutEntry(cleanedRelease, text),
     failed: !isCleanedUp || release.rollout.phase === 'halted',
   };
 };
@@ -73,20 +71,18 @@ const sweepControllerRelease = async (
     failure === null && release.rollout.phase === 'rolling-back'
       ? release.rollout
       : toUnfinishedRollout(release, failure ?? continuesReason, now);
-  const statusKey = getReleaseStatusKey(rollout);
   // A sweep reports only if no job is following the release, because such a job has more complete information.
-  if (note.leftAt !== null && belongsToThisRepository(input, note))
+  if (note.leftAt !== null && belongsToThisRepository(input, note)) {
     await notifyBeforeLeavingRelease(input, { ...release, rollout });
-  if (
-    note.leftAt !== null &&
-    statusKey !== note.told &&
-    belongsToThisRepository(input, note) &&
-    (await input.reportOtherRelease(rollout))
-  )
-    await saveReleaseNote(input, { snapshot, note: { ...release.note, told: statusKey, steps: rollout.steps } });
-  return failure === null
-    ? toControllerRolloutEntry(release)
-    : { ...toControllerRolloutEntry({ ...release, rollout }, 'Manual action is required'), failed: true };
+    const statusKey = getReleaseStatusKey(rollout);
+    if (statusKey !== note.told) {
+      const isReported = await input.reportOtherRelease(rollout);
+      if (isReported)
+        await saveReleaseNote(input, { snapshot, note: { ...release.note, told: statusKey, steps: rollout.steps } });
+    }
+  }
+  if (failure === null) return toControllerRolloutEntry(release);
+  return { ...toControllerRolloutEntry({ ...release, rollout }, 'Manual action is required'), failed: true };
 };
 
 const inspectOrSweepRelease = async (
@@ -106,8 +102,13 @@ const inspectOrSweepRelease = async (
 };
 
 const buildUnreadableEntry = (namespace: string, deployment: string, note: string): RolloutEntry => ({
-  ...{ namespace, deployment, note },
-  ...{ rollout: null, lock: 'free', runUrl: null, failed: true },
+  namespace,
+  deployment,
+  note,
+  rollout: null,
+  lock: 'free',
+  runUrl: null,
+  failed: true,
 });
 
 const summarizeRolloutEntries = (isSweep: boolean, entries: readonly RolloutEntry[]): Reason => {
@@ -115,10 +116,13 @@ const summarizeRolloutEntries = (isSweep: boolean, entries: readonly RolloutEntr
   const failedCount = entries.filter(({ failed }) => failed).length;
   if (isSweep && failedCount > 0)
     return createReason('sweep-failed', `${failedCount} of ${length} rollouts could not be recovered`);
-  const countText = length === 0 ? 'No rollout' : length === 1 ? '1 rollout' : `${length} rollouts`;
-  return isSweep
-    ? createReason('swept', `${countText} ${length > 1 ? 'were' : 'was'} checked`)
-    : createReason('listed', `${countText} ${length > 1 ? 'are' : 'is'} in progress`);
+  if (length > 1) {
+    if (isSweep) return createReason('swept', `${length} rollouts were checked`);
+    return createReason('listed', `${length} rollouts are in progress`);
+  }
+  const countText = length === 0 ? 'No rollout' : '1 rollout';
+  if (isSweep) return createReason('swept', `${countText} was checked`);
+  return createReason('listed', `${countText} is in progress`);
 };
 
 /** Extends the result of `status` or `sweep` with the releases that Flagger and Argo Rollouts run. */
@@ -140,12 +144,11 @@ export const withControllerReleases = async (
       `Could not list the releases of ${controller.title}: ${problem.message}`,
       problem.kind === 'forbidden' ? 'info' : 'warning',
     );
-  const matchingSnapshots =
-    spec.deployment === null
-      ? snapshots
-      : [await findControllerObjectByName(input, snapshots, spec.deployment, spec.followed?.isKindNamed)].filter(
-          (snapshot) => snapshot !== null,
-        );
+  let matchingSnapshots = snapshots;
+  if (spec.deployment !== null) {
+    const match = await findControllerObjectByName(input, snapshots, spec.deployment, spec.followed?.isKindNamed);
+    matchingSnapshots = match === null ? [] : [match];
+  }
   if (matchingSnapshots.length === 0) return nativeResult;
   if (outcome.kind === 'rejected')
     logFollowMessage(input, `Only Flagger and Argo Rollouts releases are listed. ${outcome.reason.text}`, 'warning');

@@ -64,9 +64,9 @@ export const findManagingController = async (
     followed === undefined ? () => AbortSignal.any([input.cancelled, createApiCallTimeout()]) : createApiCallTimeout;
   const { snapshots, unread } = await listControllerObjects(input, namespace, signal);
   const snapshot = await findControllerObjectByName(input, snapshots, deployment, followed?.isKindNamed);
-  const isNativeRelease =
-    snapshot === null || (followed === undefined && (await isDeploymentUnmanaged(input, snapshot)));
-  return { owner: isNativeRelease ? null : snapshot, unread };
+  if (snapshot !== null && followed === undefined && (await isDeploymentUnmanaged(input, snapshot)))
+    return { owner: null, unread };
+  return { owner: snapshot, unread };
 };
 
 /**

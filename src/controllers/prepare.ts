@@ -27,26 +27,19 @@ export const listControllerPermissions = (
   snapshot: ControllerPoll,
   needs: { readonly starts: boolean; readonly steers: boolean },
 ): readonly Permission[] => {
-  const controllerPermissions = snapshot.controller.permissions.map((permission) =>
-    needs.steers || !permission.verbs.includes('patch')
-      ? permission
-      : { ...permission, verbs: permission.verbs.filter((verb) => verb !== 'patch'), optional: ['patch'] },
-  );
-  const verbs = needs.starts ? ['get', 'patch'] : ['get'];
-  return [
-    ...controllerPermissions,
-    ...(snapshot.controller.holder(snapshot).kind === DEPLOYMENT.kind
-      ? [{ group: 'apps', resource: DEPLOYMENT.plural, verbs, why: 'access the pod template' }]
-      : []),
+  const permissions = snapshot.controller.permissions.map((permission): Permission => {
+    if (needs.steers || !permission.verbs.includes('patch')) return permission;
+    return { ...permission, verbs: permission.verbs.filter((verb) => verb !== 'patch'), optional: ['patch'] };
+  });
+  if (snapshot.controller.holder(snapshot).kind === DEPLOYMENT.kind) {
+    const verbs = needs.starts ? ['get', 'patch'] : ['get'];
+    permissions.push({ group: 'apps', resource: DEPLOYMENT.plural, verbs, why: 'access the pod template' });
+  }
+  permissions.push(
     { group: '', resource: 'pods', verbs: ['list'], why: 'distinguish canary pods from stable pods' },
-    {
-      group: '',
-      resource: 'pods/log',
-      verbs: [],
-      optional: ['get'],
-      why: 'show the logs of failing canary pods',
-    },
-  ];
+    { group: '', resource: 'pods/log', verbs: [], optional: ['get'], why: 'show the logs of failing canary pods' },
+  );
+  return permissions;
 };
 
 /** Explains why the `until` weight is never reached in the controller's steps. Returns null if it is. */
@@ -66,13 +59,18 @@ const canQuerySeparateVersions = (query: string, target: Target): boolean =>
       (name === 'deployment' && target.canaryDeployment !== target.deployment),
   );
 
+const getMainMetricQuery = (metric: MetricSpec): string => {
+  if (metric.kind === 'counted') return metric.requests;
+  if (metric.kind === 'latency') return metric.histogram;
+  return metric.query;
+};
+
 const checkMetricSeparatesVersions = (
   metric: MetricSpec,
   target: Target,
   snapshot: ControllerPoll,
 ): readonly Finding[] => {
-  const query =
-    metric.kind === 'counted' ? metric.requests : metric.kind === 'latency' ? metric.histogram : metric.query;
+  const query = getMainMetricQuery(metric);
   const selectsByName = findPlaceholders(query).some(({ name }) => name === 'deployment' || name === 'service');
   if (!selectsByName || canQuerySeparateVersions(query, target)) return [];
   const message = `The query would count canary and stable together, because they share that name under ${formatObjectRef(snapshot.ref)}`;

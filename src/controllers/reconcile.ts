@@ -114,11 +114,9 @@ const handleCommandsAndMetrics = async (
   limits: FollowLimits,
 ): Promise<TrackedRelease> => {
   if (isControllerReleaseOver(getControllerStatus(polledRelease))) return polledRelease;
-  const release = await sampleReleaseMetrics(
-    input,
-    await sendPendingAbort(input, await handleCommandAnnotation(input, polledRelease)),
-    polledRelease.snapshot,
-  );
+  let release = await handleCommandAnnotation(input, polledRelease);
+  release = await sendPendingAbort(input, release);
+  release = await sampleReleaseMetrics(input, release, polledRelease.snapshot);
   if (release.note.stop !== null) return release;
   const isCancelled = input.cancelled.aborted && limits.onCancel === 'rollback';
   const abortReason = isCancelled ? CANCELLED_REASON : findAbortReason(release.rollout, input.clock.now());
@@ -138,9 +136,8 @@ const findReasonToStopFollowing = (
   if (until === null || release.rollout.phase === 'rolling-back' || release.rollout.skipsSteps) return null;
   const weight = release.rollout.plan.steps[step]?.weight ?? -1;
   const isUntilReached = phase === 'promoting' || (until.kind === 'weight' && weight >= until.weight);
-  return isUntilReached
-    ? `The job ends at ${until.kind === 'weight' ? formatWeight(until.weight) : 'the promotion'} (\`until\`)`
-    : null;
+  if (!isUntilReached) return null;
+  return `The job ends at ${until.kind === 'weight' ? formatWeight(until.weight) : 'the promotion'} (\`until\`)`;
 };
 
 /**
@@ -170,7 +167,7 @@ export const findHaltReason = (release: TrackedRelease, unchangedMs: Ms): Reason
 };
 
 /** Warns if a step takes far longer than planned, because a crashed controller leaves its status unchanged. */
-const describeOverdueStep = (release: TrackedRelease, unchangedMs: Ms): readonly string[] => {
+const describeOverdueStep = (release: TrackedRelease, unchangedMs: Ms): string | null => {
   const { snapshot, rollout } = release;
   const { phase, step, wait, doing } = getControllerStatus(release);
   const dueMs =
@@ -178,11 +175,8 @@ const describeOverdueStep = (release: TrackedRelease, unchangedMs: Ms): readonly
     2 * snapshot.controller.paceMs(snapshot) +
     rollout.plan.timings.readyMs;
   const isOverdue = phase === 'stepping' && wait === null && doing === null && unchangedMs > dueMs;
-  return isOverdue
-    ? [
-        `${snapshot.controller.title} has been at step ${step + 1} much longer than planned. Check that the controller is running`,
-      ]
-    : [];
+  if (!isOverdue) return null;
+  return `${snapshot.controller.title} has been at step ${step + 1} much longer than planned. Check that the controller is running`;
 };
 
 const explainPollFailure = (
@@ -191,9 +185,8 @@ const explainPollFailure = (
   now: Ms,
 ): Reason | null => {
   if (kind === 'missing') return createReason('stable-changed', `${formatObjectRef(snapshot.ref)} was deleted`);
-  return now - rollout.lookedAt < MAX_API_OUTAGE_MS
-    ? null
-    : createReason('cluster-unreachable', `Could not read the status of the release: ${message}`);
+  if (now - rollout.lookedAt < MAX_API_OUTAGE_MS) return null;
+  return createReason('cluster-unreachable', `Could not read the status of the release: ${message}`);
 };
 
 /**
@@ -216,16 +209,17 @@ const stopFollowingRelease = async (
   limits: FollowLimits,
 ): Promise<Rollout> => {
   const now = input.clock.now();
-  const statusKey = getReleaseStatusKey(toUnfinishedRollout(release, cause, now));
-  const note = { ...release.note, leftAt: now, steps: release.rollout.steps, told: statusKey };
-  const saveProblem = limits.isGuest ? null : await saveReleaseNote(input, { ...release, note });
-  if (!limits.isGuest)
-    await notifyBeforeLeavingRelease(input, { ...release, rollout: toUnfinishedRollout(release, cause, now) });
-  const warnings =
-    saveProblem === null
-      ? []
-      : [`Could not annotate the release, so a sweep may not report its result: ${saveProblem.message}`];
-  return toUnfinishedRollout(withReleaseWarnings(release, ...warnings), cause, now);
+  const rollout = toUnfinishedRollout(release, cause, now);
+  let saveProblem: CallProblem | null = null;
+  if (!limits.isGuest) {
+    const note = { ...release.note, leftAt: now, steps: release.rollout.steps, told: getReleaseStatusKey(rollout) };
+    saveProblem = await saveReleaseNote(input, { ...release, note });
+    await notifyBeforeLeavingRelease(input, { ...release, rollout });
+  }
+  const warnings: string[] = [];
+  if (saveProblem !== null)
+    warnings.push(`Could not annotate the release, so a sweep may not report its result: ${saveProblem.message}`);
+  return withReleaseWarnings({ ...release, rollout }, ...warnings).rollout;
 };
 
 /** Adds warnings to a promoted release if a metric was never analysed, or if an abort came too late. */
@@ -234,10 +228,9 @@ export const withPromotionCaveats = (release: TrackedRelease): TrackedRelease =>
   const { stop } = release.note;
   if (stop === null) return withReleaseWarnings(release, ...describeUnanalysedMetrics(release.rollout));
   const text = `${stop.text}. ${release.snapshot.controller.title} promoted the release before the abort took effect`;
+  if (stop.metric === null) return withReleaseWarnings(release, text);
   // If a metric failed but the version was promoted anyway, the rollout is halted rather than successful.
-  return stop.metric === null
-    ? withReleaseWarnings(release, text)
-    : { ...release, rollout: { ...release.rollout, phase: 'halted', reason: { ...stop, text } } };
+  return { ...release, rollout: { ...release.rollout, phase: 'halted', reason: { ...stop, text } } };
 };
 
 /** Formats the controller's status, with the action's own metrics while it analyses them. */
@@ -276,10 +269,10 @@ const readCanaryPodNotes = async (
   input: FollowContext,
   snapshot: ControllerPoll,
   { phase, reason }: Rollout,
-): Promise<readonly PodNote[]> =>
-  phase === 'left' || reason === null || reason.code === 'superseded' || input.cancelled.aborted
-    ? []
-    : readPodNotes(input.cluster, listControllerVersionPods(snapshot, 'canary'), AbortSignal.timeout(5_000));
+): Promise<readonly PodNote[]> => {
+  if (phase === 'left' || reason === null || reason.code === 'superseded' || input.cancelled.aborted) return [];
+  return readPodNotes(input.cluster, listControllerVersionPods(snapshot, 'canary'), AbortSignal.timeout(5_000));
+};
 
 /**
  * Reads pod diagnostics as soon as a rollback or promotion starts, because the controller deletes pods without notice.
@@ -288,25 +281,21 @@ const startPodDiagnostics = (
   input: FollowContext,
   snapshot: ControllerPoll,
   rollout: Rollout,
-): Promise<PodDiagnostics> | null =>
-  input.cancelled.aborted || !['rolling-back', 'rolled-back', 'promoting'].includes(rollout.phase)
-    ? null
-    : readPodDiagnostics(
-        { ...input, workload: createControllerWorkload(input.workload, snapshot) },
-        rollout,
-        snapshot.cache,
-        createCancellableTimeout(input),
-      );
+): Promise<PodDiagnostics> | null => {
+  if (input.cancelled.aborted || !['rolling-back', 'rolled-back', 'promoting'].includes(rollout.phase)) return null;
+  const workload = createControllerWorkload(input.workload, snapshot);
+  return readPodDiagnostics({ ...input, workload }, rollout, snapshot.cache, createCancellableTimeout(input));
+};
 
 /**
  * Polls faster when a metric is about to be due, so that metrics are sampled as often as in a rollout that the action
  * runs itself.
  */
-const getNextPollDelayMs = ({ rollout }: TrackedRelease, now: Ms): Ms =>
-  buildDueSampleRequest(rollout, now + CONTROLLER_POLL_MS / 2) !== null ||
-  (rollout.metrics.length > 0 && rollout.step < 0)
-    ? CONTROLLER_POLL_MS / 2
-    : CONTROLLER_POLL_MS;
+const getNextPollDelayMs = ({ rollout }: TrackedRelease, now: Ms): Ms => {
+  const isSampleDueSoon = buildDueSampleRequest(rollout, now + CONTROLLER_POLL_MS / 2) !== null;
+  const isBeforeFirstStep = rollout.metrics.length > 0 && rollout.step < 0;
+  return isSampleDueSoon || isBeforeFirstStep ? CONTROLLER_POLL_MS / 2 : CONTROLLER_POLL_MS;
+};
 
 /**
  * Follows an external controller's release: polls its status, analyses metrics, forwards commands and reports progress.
@@ -341,32 +330,34 @@ export const followControllerRelease = async (
       );
     diagnostics ??= startPodDiagnostics(input, lastSnapshotWithPods, release.rollout);
     if (isControllerReleaseOver(getControllerStatus(release))) {
-      const sampledRelease = await sampleReleaseMetrics(
+      release = await sampleReleaseMetrics(
         input,
         release,
         lastSnapshotWithPods,
         release.rollout.phase === 'rolled-back',
       );
       const keepsNote = limits.isGuest === true && release.note.run.repository !== null;
-      return finishFollowing(
-        (await cleanUpControllerObject(input, withPromotionCaveats(sampledRelease), keepsNote)).rollout,
-      );
+      release = await cleanUpControllerObject(input, withPromotionCaveats(release), keepsNote);
+      return finishFollowing(release.rollout);
     }
+
     const now = input.clock.now();
     if (getReleaseStatusKey(release.rollout) !== previousStatusKey) statusChangedAt = now;
-    release = withReleaseWarnings(release, ...describeOverdueStep(release, now - statusChangedAt));
+    const overdueWarning = describeOverdueStep(release, now - statusChangedAt);
+    if (overdueWarning !== null) release = withReleaseWarnings(release, overdueWarning);
     if (listControllerVersionPods(release.snapshot, 'canary').length > 0) lastSnapshotWithPods = release.snapshot;
+
     const failure =
       pollResponse.kind === 'ok'
         ? findHaltReason(release, now - statusChangedAt)
         : explainPollFailure(release, pollResponse, now);
+    if (failure !== null) return finishFollowing(await stopFollowingRelease(input, release, failure, limits));
     const stopReason = findReasonToStopFollowing(input, release, limits);
-    const continuesReason =
-      stopReason === null
-        ? null
-        : createReason('paused', `${stopReason}. ${release.snapshot.controller.title} continues the release`);
-    const endReason = failure ?? continuesReason;
-    if (endReason !== null) return finishFollowing(await stopFollowingRelease(input, release, endReason, limits));
+    if (stopReason !== null) {
+      const cause = createReason('paused', `${stopReason}. ${release.snapshot.controller.title} continues the release`);
+      return finishFollowing(await stopFollowingRelease(input, release, cause, limits));
+    }
+
     reportProgress(release.rollout);
     if (!limits.isGuest && readReleaseNote(release.snapshot.object)?.id === release.note.id)
       await saveNotifierState(input, release);

@@ -34,9 +34,8 @@ const findLatestReleaseRun = (input: FollowContext, snapshot: ControllerPoll): L
   const isActiveOrPromoted =
     annotatedRelease !== null &&
     (isTrackedReleasePromoted(annotatedRelease) || !isControllerReleaseOver(getControllerStatus(annotatedRelease)));
-  return isActiveOrPromoted && annotatedRelease.note.run.order !== undefined
-    ? annotatedRelease.note.run
-    : parseLastReleaseAnnotation(snapshot.object);
+  if (isActiveOrPromoted && annotatedRelease.note.run.order !== undefined) return annotatedRelease.note.run;
+  return parseLastReleaseAnnotation(snapshot.object);
 };
 
 export const checkControllerRunOrder = (input: FollowContext, snapshot: ControllerPoll): Finding | null =>

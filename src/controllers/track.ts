@@ -124,9 +124,9 @@ const readReleaseStatus = (snapshot: ControllerPoll, { revision, fromImages }: R
         (previousImage) => previousImage.container === container && isSameImage(previousImage.image, image),
       ),
   );
-  return reportedStatus.phase === 'superseded' && isAnnotationMissing && hasNewImage
-    ? snapshot.controller.read(snapshot, revisionByImages)
-    : reportedStatus;
+  if (reportedStatus.phase === 'superseded' && isAnnotationMissing && hasNewImage)
+    return snapshot.controller.read(snapshot, revisionByImages);
+  return reportedStatus;
 };
 
 /**

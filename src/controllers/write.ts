@@ -42,17 +42,15 @@ export const updateControllerObject = async (
   input: FollowContext,
   snapshot: ControllerPoll,
   buildRequests: (freshSnapshot: ControllerPoll, savedNote: ReleaseNote | null) => readonly WriteRequest[],
-  attemptsLeft = MAX_WRITE_ATTEMPTS,
 ): Promise<CallProblem | null> => {
-  const response = await input.cluster.read(snapshot.ref, createApiCallTimeout());
-  if (response.kind !== 'ok') return response;
-  const writeProblem = await sendRequestsInOrder(
-    input,
-    buildRequests({ ...snapshot, object: response.value }, readReleaseNote(response.value)),
-  );
-  return writeProblem === null || writeProblem.kind === 'forbidden' || attemptsLeft === 1
-    ? writeProblem
-    : updateControllerObject(input, snapshot, buildRequests, attemptsLeft - 1);
+  for (let attempt = 1; ; attempt += 1) {
+    const response = await input.cluster.read(snapshot.ref, createApiCallTimeout());
+    if (response.kind !== 'ok') return response;
+    const requests = buildRequests({ ...snapshot, object: response.value }, readReleaseNote(response.value));
+    const writeProblem = await sendRequestsInOrder(input, requests);
+    if (writeProblem === null || writeProblem.kind === 'forbidden' || attempt === MAX_WRITE_ATTEMPTS)
+      return writeProblem;
+  }
 };
 
 /** Saves the release annotation, but never overwrites that of a later release. */
@@ -89,17 +87,14 @@ export const cleanUpControllerObject = async (
   release: TrackedRelease,
   keepsNote = false,
 ): Promise<TrackedRelease> => {
-  const writeProblem = await updateControllerObject(input, release.snapshot, (freshSnapshot, savedNote) =>
-    savedNote === null || !isNoteForRevision(savedNote, release.note.revision)
-      ? []
-      : [
-          ...buildUndoCommandRequests(freshSnapshot, savedNote),
-          ...(isTrackedReleasePromoted(release)
-            ? buildLastReleasePatches(freshSnapshot.ref, freshSnapshot.object, savedNote.run)
-            : []),
-          ...(keepsNote ? [] : [buildReleaseNotePatch(freshSnapshot.ref, freshSnapshot.object, null)]),
-        ],
-  );
+  const writeProblem = await updateControllerObject(input, release.snapshot, (freshSnapshot, savedNote) => {
+    if (savedNote === null || !isNoteForRevision(savedNote, release.note.revision)) return [];
+    const { ref, object } = freshSnapshot;
+    const requests = [...buildUndoCommandRequests(freshSnapshot, savedNote)];
+    if (isTrackedReleasePromoted(release)) requests.push(...buildLastReleasePatches(ref, object, savedNote.run));
+    if (!keepsNote) requests.push(buildReleaseNotePatch(ref, object, null));
+    return requests;
+  });
   if (writeProblem === null) return release;
   return withReleaseWarnings(
     release,
@@ -113,12 +108,11 @@ export const cleanUpControllerObject = async (
  */
 export const sendPendingAbort = async (input: FollowContext, release: TrackedRelease): Promise<TrackedRelease> => {
   const requests = buildControllerCommandRequests(release, getControllerStatus(release), 'abort');
-  const writeProblem =
-    release.note.stop !== null && requests.ok ? await sendRequestsInOrder(input, requests.value) : null;
-  if (writeProblem?.kind === 'forbidden') return { ...release, abortDeniedMessage: writeProblem.message };
-  return writeProblem === null || writeProblem.kind === 'conflict'
-    ? release
-    : withReleaseWarnings(release, `The abort request failed and will be retried: ${writeProblem.message}`);
+  if (release.note.stop === null || !requests.ok) return release;
+  const writeProblem = await sendRequestsInOrder(input, requests.value);
+  if (writeProblem === null || writeProblem.kind === 'conflict') return release;
+  if (writeProblem.kind === 'forbidden') return { ...release, abortDeniedMessage: writeProblem.message };
+  return withReleaseWarnings(release, `The abort request failed and will be retried: ${writeProblem.message}`);
 };
 
 /**
@@ -166,9 +160,9 @@ export const executeControllerCommand = async (
   const requests = buildControllerCommandRequests(release, getControllerStatus(release), name);
   if (!requests.ok) return recordCommand(requests.problem);
   // The release annotation is saved first, because it records which changes must be undone at the end.
-  const saveProblem = await saveReleaseNote(input, recordCommand(null));
+  let writeProblem = await saveReleaseNote(input, recordCommand(null));
   if (name === 'abort') return sendPendingAbort(input, recordCommand(null));
-  const writeProblem = saveProblem ?? (await sendRequestsInOrder(input, requests.value));
+  if (writeProblem === null) writeProblem = await sendRequestsInOrder(input, requests.value);
   if (writeProblem === null) return recordCommand(null);
   await saveReleaseNote(input, recordCommand(writeProblem.message));
   return recordCommand(writeProblem.message);
@@ -185,9 +179,9 @@ export const handleCommandAnnotation = async (
   const { ref, object } = release.snapshot;
   const command = readCommandAnnotation(object);
   if (command === null || getControllerStatus(release).phase === 'unnoticed') return release;
-  return (await sendRequestsInOrder(input, [buildCommandRemovalPatch(ref, object)])) === null
-    ? executeControllerCommand(input, release, command)
-    : release;
+  const removalProblem = await sendRequestsInOrder(input, [buildCommandRemovalPatch(ref, object)]);
+  if (removalProblem !== null) return release;
+  return executeControllerCommand(input, release, command);
 };
 
 /** Saves the notifier state in the release's annotation, if it has one. A failure at worst duplicates a message. */

@@ -44,10 +44,10 @@ export const buildDueSampleRequest = (rollout: Rollout, now: Ms, isFinalSample =
  * Returns the reason to abort the release, or null if the action's own metrics and pod checks find no problem.
  * End-of-interval checks are skipped, because the controller decides when a step ends.
  */
-export const findAbortReason = (rollout: Rollout, now: Ms): Reason | null =>
-  isAtAnalysedStep(rollout)
-    ? (findMetricFailure({ ...rollout, stage: { ...rollout.stage, heldMs: -1 } }, now) ?? checkPodAnalysis(rollout))
-    : null;
+export const findAbortReason = (rollout: Rollout, now: Ms): Reason | null => {
+  if (!isAtAnalysedStep(rollout)) return null;
+  return findMetricFailure({ ...rollout, stage: { ...rollout.stage, heldMs: -1 } }, now) ?? checkPodAnalysis(rollout);
+};
 
 /**
  * Returns a warning for each metric that never reached a verdict. The controller promotes without waiting, and such a

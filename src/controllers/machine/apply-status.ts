@@ -70,9 +70,10 @@ const selectOutcomeReason = (
 const computeActiveWaits = ({ waits, asked }: Rollout, { wait }: ExternalReleaseStatus, now: Ms): readonly Wait[] => {
   if (wait === null) return [];
   if (waits[0]?.kind === wait) return waits;
+  if (wait !== 'paused') return [{ kind: wait, since: now }];
   const lastCommand = asked.findLast(({ refused }) => refused === null);
-  const by = (lastCommand?.name === 'pause' ? lastCommand.by : null) ?? 'a cluster user';
-  return [wait === 'paused' ? { kind: wait, by, since: now } : { kind: wait, since: now }];
+  const pausedBy = lastCommand?.name === 'pause' ? lastCommand.by : null;
+  return [{ kind: wait, by: pausedBy ?? 'a cluster user', since: now }];
 };
 
 const computeTrafficState = (
@@ -100,12 +101,11 @@ const syncStepsWithController = (rollout: Rollout, { phase, step }: ExternalRele
       return rollout.step < 0 ? rollout : resetStepsAndMetrics(rollout);
     case 'stuck':
       return updateCurrentStepRecord(rollout, now, 'running');
-    case 'stepping':
-      return updateCurrentStepRecord(
-        advanceToStep(step < rollout.step ? resetStepsAndMetrics(rollout) : rollout, step, now),
-        now,
-        'running',
-      );
+    case 'stepping': {
+      const hasRestarted = step < rollout.step;
+      const rolloutAtStep = advanceToStep(hasRestarted ? resetStepsAndMetrics(rollout) : rollout, step, now);
+      return updateCurrentStepRecord(rolloutAtStep, now, 'running');
+    }
     case 'promoting':
     case 'promoted':
       return closeStepsBefore(rollout, rollout.plan.steps.length, now);

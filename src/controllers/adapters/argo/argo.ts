@@ -15,24 +15,23 @@ import { asRecord, asString } from '../../../util/shape.ts';
 import { ok, problem } from '../../../util/units.ts';
 import { parseDeployment, toSanitizedLine } from '../../../workloads/deployment/read/shape.ts';
 import { buildSpecFlagPatch, getStringAtPointer, isTrueAtPointer } from '../shared.ts';
+import { getAnalysisRunListRef } from './analysis-runs.ts';
 import {
-  type ArgoVariant,
+  chooseRevisionAnnotation,
+  findReplicaSetByHash,
+  getArgoPodTemplateRef,
+  getCurrentPodHash,
+  isWithinRollbackWindow,
+  listArgoReplicaSetReads,
+} from './replica-sets.ts';
+import { type ArgoVariant, findInvalidSpecMessage, isWaitingForApproval, readArgoReleaseStatus } from './status.ts';
+import {
   BLUE_GREEN_STRATEGY_PATH,
   buildArgoSteps,
   CANARY_STRATEGY_PATH,
-  chooseRevisionAnnotation,
-  findInvalidSpecMessage,
-  findReplicaSetByHash,
-  getAnalysisRunListRef,
-  getArgoPodTemplateRef,
-  getCurrentPodHash,
   getCurrentStepIndex,
-  isWaitingForApproval,
-  isWithinRollbackWindow,
-  listArgoReplicaSetReads,
-  readArgoReleaseStatus,
   usesBlueGreenStrategy,
-} from './status.ts';
+} from './steps.ts';
 
 /**
  * Builds a patch of the Rollout's status. It tests `currentPodHash` first, so that it cannot affect a later revision.
@@ -54,22 +53,19 @@ export const buildRolloutStatusPatch = (
  */
 const buildResumeRequests = (snapshot: ControllerSnapshot): ReturnType<ExternalController['steer']> => {
   const { object } = snapshot;
-  if (!isWaitingForApproval(object))
-    return isTrueAtPointer(object, '/spec/paused')
-      ? ok(buildSpecFlagPatch(snapshot, 'paused', false))
-      : problem('the release is not paused');
+  if (!isWaitingForApproval(object)) {
+    if (!isTrueAtPointer(object, '/spec/paused')) return problem('the release is not paused');
+    return ok(buildSpecFlagPatch(snapshot, 'paused', false));
+  }
+  const operations = [buildRemoveOperation('/status/pauseConditions')];
   const isInconclusive =
     getStringAtPointer(object, '/status/canary/currentStepAnalysisRunStatus/status') === 'Inconclusive';
-  const advanceOperations = [
-    buildAddOperation('/status/controllerPause', false),
-    buildAddOperation('/status/currentStepIndex', getCurrentStepIndex(object) + 1),
-  ];
-  const unpausePatch = buildRolloutStatusPatch(
-    snapshot,
-    buildRemoveOperation('/status/pauseConditions'),
-    ...(isInconclusive ? advanceOperations : []),
-  );
-  return ok([unpausePatch, ...buildSpecFlagPatch(snapshot, 'paused', false)]);
+  if (isInconclusive)
+    operations.push(
+      buildAddOperation('/status/controllerPause', false),
+      buildAddOperation('/status/currentStepIndex', getCurrentStepIndex(object) + 1),
+    );
+  return ok([buildRolloutStatusPatch(snapshot, ...operations), ...buildSpecFlagPatch(snapshot, 'paused', false)]);
 };
 
 const createCommandRequestBuilder =
@@ -89,10 +85,11 @@ const createCommandRequestBuilder =
       );
     if (command === 'pause') return ok(buildSpecFlagPatch(snapshot, 'paused', true));
     const field = command === 'abort' ? '/status/abort' : '/status/promoteFull';
-    return ok([
-      ...(isTrueAtPointer(object, field) ? [] : [buildRolloutStatusPatch(snapshot, buildAddOperation(field, true))]),
-      ...buildSpecFlagPatch(snapshot, 'paused', false),
-    ]);
+    const requests: WriteRequest[] = [];
+    if (!isTrueAtPointer(object, field))
+      requests.push(buildRolloutStatusPatch(snapshot, buildAddOperation(field, true)));
+    requests.push(...buildSpecFlagPatch(snapshot, 'paused', false));
+    return ok(requests);
   };
 
 const checkWorkloadRef: ExternalController['obstacles'] = (snapshot) => {

@@ -9,13 +9,9 @@ import { ok, problem } from '../../../util/units.ts';
 import { parseDeployment } from '../../../workloads/deployment/read/shape.ts';
 import { buildSpecFlagPatch, getCountAtPointer, getStringAtPointer } from '../shared.ts';
 import { buildRolloutStatusPatch, createArgoRolloutsController } from './argo.ts';
-import {
-  CANARY_STRATEGY_PATH,
-  getCurrentPodHash,
-  listArgoSpecSteps,
-  listPauseReasons,
-  usesBlueGreenStrategy,
-} from './status.ts';
+import { getCurrentPodHash } from './replica-sets.ts';
+import { listPauseReasons } from './status.ts';
+import { CANARY_STRATEGY_PATH, listArgoSpecSteps, usesBlueGreenStrategy } from './steps.ts';
 
 const DEVTRON_TITLE = "Devtron's rollout controller";
 
@@ -64,11 +60,10 @@ const buildDevtronCommandRequests: ExternalController['steer'] = (snapshot, comm
     );
   if (command !== 'promote') return ok(baseRequests.value.map(withoutStatusSubresource));
   // Devtron's controller has no `promoteFull`, so a promotion moves the step index past the last step.
-  const skipStepsOperation = buildAddOperation('/status/currentStepIndex', listArgoSpecSteps(object).length);
-  const unpauseOperations =
-    listPauseReasons(object).length === 0 ? [] : [buildRemoveOperation('/status/pauseConditions')];
+  const operations = [buildAddOperation('/status/currentStepIndex', listArgoSpecSteps(object).length)];
+  if (listPauseReasons(object).length > 0) operations.push(buildRemoveOperation('/status/pauseConditions'));
   return ok([
-    withoutStatusSubresource(buildRolloutStatusPatch(snapshot, skipStepsOperation, ...unpauseOperations)),
+    withoutStatusSubresource(buildRolloutStatusPatch(snapshot, ...operations)),
     ...buildSpecFlagPatch(snapshot, 'paused', false),
   ]);
 };

@@ -1,49 +1,42 @@
+// Reads a release's status from an Argo Rollout. The logic follows argoproj/argo-rollouts 1.9,
+// utils/rollout/rolloututil.go and rollout/canary.go.
+
 import { findStatusCondition } from '../../../kube/objects/conditions.ts';
 import { getValueAtPointer } from '../../../kube/objects/json-patch.ts';
-import {
-  createListRef,
-  createObjectRef,
-  DEPLOYMENT,
-  getCachedList,
-  getCachedObject,
-  type KubeObject,
-  type ListRef,
-  type ObjectRef,
-  REPLICA_SET,
-} from '../../../kube/objects/objects.ts';
-import {
-  type ControllerCheck,
-  type ControllerStep,
-  type ExternalReleaseStatus,
-  UNNOTICED_STATUS,
-} from '../../../model/external.ts';
+import { getCachedObject, type KubeObject } from '../../../kube/objects/objects.ts';
+import { type ExternalReleaseStatus, UNNOTICED_STATUS } from '../../../model/external.ts';
 import type { FollowedRevision } from '../../../model/external-note.ts';
 import type { Reason } from '../../../model/reason.ts';
 import type { ControllerSnapshot } from '../../../ports/external-controller.ts';
-import { asCount, asRecord, asString, isRecord, type UnknownRecord } from '../../../util/shape.ts';
-import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../../util/units.ts';
-import { getControllerUid } from '../../../workloads/deployment/read/discovery.ts';
-import { toLabelSelectorQuery } from '../../../workloads/deployment/read/selectors.ts';
-import {
-  asRecordArray,
-  parseDeployment,
-  parseKubeLabelSelector,
-  toSanitizedLine,
-} from '../../../workloads/deployment/read/shape.ts';
+import { asCount, asRecord, asString, isRecord } from '../../../util/shape.ts';
+import { ALL_TRAFFIC, type BasisPoints } from '../../../util/units.ts';
+import { asRecordArray, parseDeployment } from '../../../workloads/deployment/read/shape.ts';
 import {
   buildSupersededStatus,
   createReason,
   getCountAtPointer,
-  getRevisionAnnotation,
   getStringAtPointer,
   hasRevisionTemplate,
   isTrueAtPointer,
-  parseGoDuration,
   sanitizeControllerMessage,
 } from '../shared.ts';
-
-// Reads a release's status from an Argo Rollout. The logic follows argoproj/argo-rollouts 1.9,
-// utils/rollout/rolloututil.go and rollout/canary.go.
+import { explainRolloutAbort, listAnalysisRunChecks } from './analysis-runs.ts';
+import {
+  findReplicaSetByHash,
+  getArgoPodTemplateRef,
+  getCurrentPodHash,
+  isWithinRollbackWindow,
+} from './replica-sets.ts';
+import {
+  buildArgoSteps,
+  CANARY_STRATEGY_PATH,
+  findActiveArgoStepIndex,
+  getCurrentStepIndex,
+  isIndefinitePauseStep,
+  listArgoSpecSteps,
+  toWeightBasisPoints,
+  usesBlueGreenStrategy,
+} from './steps.ts';
 
 /** The behaviour that differs between Argo Rollouts and Devtron's fork of it. */
 export interface ArgoVariant {
@@ -131,6 +124,12 @@ const describeRolloutActivity = (rollout: KubeObject): string | null => {
   return kind === undefined ? null : `its ${kind} is running`;
 };
 
+/** Blue-green has two steps, the preview and the switch. Returns -1 until the preview has a ready pod. */
+const findBlueGreenStepIndex = ({ weight }: ExternalReleaseStatus, canary: KubeObject | null): number => {
+  if (weight !== 0) return 1;
+  return countReadyReplicas(canary) > 0 ? 0 : -1;
+};
+
 const buildInProgressStatus = (
   rollout: KubeObject,
   base: ExternalReleaseStatus,
@@ -139,8 +138,7 @@ const buildInProgressStatus = (
   const isPastSteps =
     !usesBlueGreenStrategy(rollout) && getCurrentStepIndex(rollout) >= listArgoSpecSteps(rollout).length;
   if (isPastSteps || isTrueAtPointer(rollout, '/status/promoteFull')) return { ...base, phase: 'promoting' };
-  const previewStep = countReadyReplicas(canary) > 0 ? 0 : -1;
-  const step = usesBlueGreenStrategy(rollout) ? (base.weight === 0 ? previewStep : 1) : findActiveStepIndex(rollout);
+  const step = usesBlueGreenStrategy(rollout) ? findBlueGreenStepIndex(base, canary) : findActiveArgoStepIndex(rollout);
   const wait = isWaitingForApproval(rollout) ? 'approval' : null;
   return { ...base, phase: step < 0 ? 'starting' : 'stepping', step, wait, doing: describeRolloutActivity(rollout) };
 };
@@ -177,15 +175,14 @@ const readStatusIgnoringPause = (
 ): ExternalReleaseStatus => {
   const { object } = snapshot;
   const templateObject = getCachedObject(snapshot.cache, getArgoPodTemplateRef(snapshot));
-  const [canary, stable] = [
-    findReplicaSetByHash(snapshot, getCurrentPodHash(object)),
-    findReplicaSetByHash(snapshot, variant.stableHash(object)),
-  ];
+  const canary = findReplicaSetByHash(snapshot, getCurrentPodHash(object));
+  const stable = findReplicaSetByHash(snapshot, variant.stableHash(object));
   // Stable's images do not prove a promotion: a release that changes only configuration has the same ones.
-  if (!hasRevisionTemplate(templateObject, revision))
-    return hasRevisionTemplate(stable, revision) && variant.stableHash(object) !== revision.baseline['replaces']
-      ? { ...UNNOTICED_STATUS, phase: 'promoted', weight: null }
-      : buildSupersededStatus(templateObject, stable, revision);
+  if (!hasRevisionTemplate(templateObject, revision)) {
+    if (hasRevisionTemplate(stable, revision) && variant.stableHash(object) !== revision.baseline['replaces'])
+      return { ...UNNOTICED_STATUS, phase: 'promoted', weight: null };
+    return buildSupersededStatus(templateObject, stable, revision);
+  }
   const invalidSpecMessage = findInvalidSpecMessage(object);
   if (invalidSpecMessage !== null)
     return {
@@ -205,9 +202,8 @@ const readStatusIgnoringPause = (
   if (deadlineFailure !== null) return { ...base, phase: 'stuck', reason: deadlineFailure };
   if (canary === stable && variant.isSettled(object))
     return isObservedGenerationStale(snapshot) ? UNNOTICED_STATUS : { ...base, phase: 'promoted' };
-  return canary === stable || isFastRollback
-    ? { ...base, phase: 'promoting' }
-    : buildInProgressStatus(object, base, canary);
+  if (canary === stable || isFastRollback) return { ...base, phase: 'promoting' };
+  return buildInProgressStatus(object, base, canary);
 };
 
 export const readArgoReleaseStatus = (
@@ -217,231 +213,4 @@ export const readArgoReleaseStatus = (
 ): ExternalReleaseStatus => {
   const status = readStatusIgnoringPause(snapshot, revision, variant);
   return isTrueAtPointer(snapshot.object, '/spec/paused') ? { ...status, wait: 'paused' } : status;
-};
-
-// The step logic below follows argoproj/argo-rollouts 1.9, rollout/canary.go and utils/replicaset/canary.go.
-
-export const CANARY_STRATEGY_PATH = '/spec/strategy/canary';
-export const BLUE_GREEN_STRATEGY_PATH = '/spec/strategy/blueGreen';
-
-export const usesBlueGreenStrategy = (rollout: KubeObject): boolean =>
-  isRecord(getValueAtPointer(rollout, BLUE_GREEN_STRATEGY_PATH));
-export const listArgoSpecSteps = (rollout: KubeObject): readonly UnknownRecord[] =>
-  asRecordArray(getValueAtPointer(rollout, `${CANARY_STRATEGY_PATH}/steps`));
-export const getCurrentStepIndex = (rollout: KubeObject): number =>
-  getCountAtPointer(rollout, '/status/currentStepIndex');
-
-const toWeightBasisPoints = (rollout: KubeObject, weight: number): BasisPoints => {
-  const maxWeight = getCountAtPointer(rollout, `${CANARY_STRATEGY_PATH}/trafficRouting/maxTrafficWeight`) || 100;
-  return Math.min(ALL_TRAFFIC, Math.round((weight * ALL_TRAFFIC) / maxWeight));
-};
-
-/** A pause duration without a unit is in seconds. */
-const getPauseDurationMs = ({ pause }: UnknownRecord): Ms =>
-  parseGoDuration(String(asRecord(pause)['duration'] ?? '').replace(/^\d+$/, '$&s')) ?? 0;
-
-const isIndefinitePauseStep = ({ pause }: UnknownRecord): boolean => isRecord(pause) && pause['duration'] == null;
-
-/** Lists the indexes of the Argo steps that start a reported step: the first one, and each `setWeight`. */
-const listStepStartIndexes = (steps: readonly UnknownRecord[]): readonly number[] =>
-  steps.flatMap(({ setWeight }, index) => (index === 0 || setWeight !== undefined ? [index] : []));
-
-const buildBlueGreenSteps = (rollout: KubeObject): readonly ControllerStep[] => [
-  {
-    weight: 0,
-    intervalMs: getCountAtPointer(rollout, `${BLUE_GREEN_STRATEGY_PATH}/autoPromotionSeconds`) * 1_000,
-    approval: getValueAtPointer(rollout, `${BLUE_GREEN_STRATEGY_PATH}/autoPromotionEnabled`) === false,
-  },
-  { weight: ALL_TRAFFIC, intervalMs: 0, approval: false },
-];
-
-/** Groups each `setWeight` with the pauses and analyses that follow it into one step. */
-export const buildArgoSteps = (rollout: KubeObject): readonly ControllerStep[] => {
-  if (usesBlueGreenStrategy(rollout)) return buildBlueGreenSteps(rollout);
-  const steps = listArgoSpecSteps(rollout);
-  return listStepStartIndexes(steps).map((start, index, starts) => {
-    const groupedSteps = steps.slice(start, starts[index + 1]);
-    return {
-      weight: toWeightBasisPoints(rollout, asCount(groupedSteps[0]?.['setWeight']) ?? 0),
-      intervalMs: groupedSteps.reduce((sum, step) => sum + getPauseDurationMs(step), 0),
-      approval: groupedSteps.some(isIndefinitePauseStep),
-    };
-  });
-};
-
-/** While `currentStepIndex` points to a `setWeight`, its pods are still starting and the previous weight applies. */
-const findActiveStepIndex = (rollout: KubeObject): number => {
-  const [steps, stepIndex] = [listArgoSpecSteps(rollout), getCurrentStepIndex(rollout)];
-  return listStepStartIndexes(steps).findLastIndex(
-    (start) => start < stepIndex || (start === stepIndex && steps[stepIndex]?.['setWeight'] === undefined),
-  );
-};
-
-// The ReplicaSet and rollback window logic below follows argoproj/argo-rollouts 1.10.0-rc1, rollout/sync.go
-// (`isRollbackWithinWindow`) and rollout/canary.go.
-
-export const getCurrentPodHash = (rollout: KubeObject): string => getStringAtPointer(rollout, '/status/currentPodHash');
-
-export const getArgoPodTemplateRef = ({ ref, object }: ControllerSnapshot): ObjectRef => {
-  const name = getStringAtPointer(object, '/spec/workloadRef/name');
-  return name === '' ? ref : createObjectRef(DEPLOYMENT, ref.namespace, name);
-};
-
-/**
- * Returns the list request for the Rollout's ReplicaSets. With `workloadRef`, the selector may come from the
- * Deployment, so the result is empty until that is read.
- */
-export const listArgoReplicaSetReads = (snapshot: ControllerSnapshot): readonly ListRef[] => {
-  const selector =
-    getValueAtPointer(snapshot.object, '/spec/selector') ??
-    getValueAtPointer(getCachedObject(snapshot.cache, getArgoPodTemplateRef(snapshot)) ?? {}, '/spec/selector');
-  return isRecord(selector)
-    ? [createListRef(REPLICA_SET, snapshot.ref.namespace, toLabelSelectorQuery(parseKubeLabelSelector(selector)))]
-    : [];
-};
-
-const getPodTemplateHash = ({ metadata }: KubeObject): string | undefined => metadata.labels?.[POD_TEMPLATE_HASH_LABEL];
-const getCreationTime = (replicaSet: KubeObject | null): number =>
-  Date.parse(replicaSet?.metadata.creationTimestamp ?? '');
-
-const listOwnedReplicaSets = (snapshot: ControllerSnapshot): readonly KubeObject[] =>
-  listArgoReplicaSetReads(snapshot)
-    .flatMap((list) => getCachedList(snapshot.cache, list))
-    .filter((replicaSet) => getControllerUid(replicaSet) === snapshot.object.metadata.uid);
-
-export const findReplicaSetByHash = (snapshot: ControllerSnapshot, hash: string): KubeObject | null =>
-  listOwnedReplicaSets(snapshot).find((replicaSet) => getPodTemplateHash(replicaSet) === hash) ?? null;
-
-/** Within `rollbackWindow`, Argo Rollouts skips all steps and analyses, and clears `status.abort`. */
-export const isWithinRollbackWindow = (snapshot: ControllerSnapshot, stableHash: string): boolean => {
-  const [current, stable] = [
-    findReplicaSetByHash(snapshot, getCurrentPodHash(snapshot.object)),
-    findReplicaSetByHash(snapshot, stableHash),
-  ];
-  const replicaSetsBetween = listOwnedReplicaSets(snapshot).filter(
-    (replicaSet) =>
-      getCreationTime(current) < getCreationTime(replicaSet) && getCreationTime(replicaSet) < getCreationTime(stable),
-  );
-  return (
-    getCreationTime(current) < getCreationTime(stable) &&
-    replicaSetsBetween.length < getCountAtPointer(snapshot.object, '/spec/rollbackWindow/revisions')
-  );
-};
-
-/**
- * Reuses the revision annotation of a formerly stable ReplicaSet with these images, because a fast rollback needs an
- * identical template. Argo Rollouts would fast-track a failed ReplicaSet too, and does not record which were stable.
- * Each new annotation therefore ends in the hash of the stable ReplicaSet that it replaces.
- */
-export const chooseRevisionAnnotation = (
-  snapshot: ControllerSnapshot,
-  stableHash: string,
-  images: FollowedRevision['images'],
-  id: string,
-): string | null => {
-  const replicaSets = listOwnedReplicaSets(snapshot);
-  const liveObjects = [
-    findReplicaSetByHash(snapshot, stableHash),
-    getCachedObject(snapshot.cache, getArgoPodTemplateRef(snapshot)),
-  ];
-  const [formerStable] = replicaSets
-    .filter((replicaSet) =>
-      replicaSets.some((later) => getRevisionAnnotation(later)?.endsWith(`.${getPodTemplateHash(replicaSet)}`)),
-    )
-    .filter((replicaSet) => hasRevisionTemplate(replicaSet, { images, mark: null }))
-    .filter(
-      (replicaSet) =>
-        !liveObjects.some((liveObject) =>
-          hasRevisionTemplate(liveObject, { images, mark: getRevisionAnnotation(replicaSet) }),
-        ),
-    )
-    .sort((a, b) => getCreationTime(b) - getCreationTime(a));
-  return formerStable === undefined ? `${id}.${stableHash}` : getRevisionAnnotation(formerStable);
-};
-
-// The AnalysisRun logic below follows argoproj/argo-rollouts 1.9.1, analysis/analysis.go and rollout/sync.go.
-
-const POD_TEMPLATE_HASH_LABEL = 'rollouts-pod-template-hash';
-
-export const getAnalysisRunListRef = ({ ref, object }: ControllerSnapshot): ListRef =>
-  createListRef(
-    { apiVersion: ref.apiVersion, kind: 'AnalysisRun', plural: 'analysisruns' },
-    ref.namespace,
-    `${POD_TEMPLATE_HASH_LABEL}=${getStringAtPointer(object, '/status/currentPodHash')}`,
-  );
-
-/**
- * A terminated AnalysisRun reports Successful regardless of its measurements, so a pass requires a successful
- * measurement.
- */
-const toMetricResultVerdict = ({ phase, dryRun, successful }: UnknownRecord): ControllerCheck['verdict'] => {
-  if (dryRun === true) return 'ignored';
-  if (phase === 'Failed' || phase === 'Error') return 'failed';
-  if (phase === 'Inconclusive') return 'held';
-  return (asCount(successful) ?? 0) > 0 ? 'pass' : 'pending';
-};
-
-/**
- * Parses a measurement such as `[0.98]` or `0.98`. Other values are not shown, because they may contain a server's
- * whole response.
- */
-const parseMeasurementValue = (value: unknown): number | null => {
-  const number = Number(/^\[?(-?[\d.]+(?:e[-+]?\d+)?)\]?$/.exec(asString(value) ?? '')?.[1]);
-  return Number.isFinite(number) ? number : null;
-};
-
-const toControllerCheck = (run: KubeObject, result: UnknownRecord): ControllerCheck => {
-  const spec = asRecordArray(getValueAtPointer(run, '/spec/metrics')).find(({ name }) => name === result['name']) ?? {};
-  const value = parseMeasurementValue(asRecordArray(result['measurements']).at(-1)?.['value']);
-  const counts = ['successful', 'failed', 'inconclusive', 'error'].flatMap((kind) =>
-    asCount(result[kind]) ? [`${asCount(result[kind])} ${kind}`] : [],
-  );
-  const parts = [
-    ...(value === null ? [] : [`last value ${Number(value.toPrecision(4))}`]),
-    `measurements: ${counts.join(', ') || 'none'}`,
-    ...['successCondition', 'failureCondition'].flatMap((key) =>
-      asString(spec[key]) ? [`${key} \`${sanitizeControllerMessage(asString(spec[key]) ?? '')}\``] : [],
-    ),
-  ];
-  return {
-    name: toSanitizedLine(asString(result['name']) ?? ''),
-    verdict: toMetricResultVerdict(result),
-    value,
-    explanation: parts.join('; '),
-  };
-};
-
-/** Returns each metric's result from the newest AnalysisRun that has it. */
-const listAnalysisRunChecks = (snapshot: ControllerSnapshot): readonly ControllerCheck[] => {
-  const checks = getCachedList(snapshot.cache, getAnalysisRunListRef(snapshot))
-    .filter((run) => getControllerUid(run) === snapshot.object.metadata.uid)
-    .sort((a, b) => (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? ''))
-    .flatMap((run) =>
-      asRecordArray(getValueAtPointer(run, '/status/metricResults')).map((result) => toControllerCheck(run, result)),
-    );
-  return [...new Map(checks.map((check) => [check.name, check])).values()];
-};
-
-/**
- * Argo Rollouts appends the cause of an abort to its Progressing message. Without a cause or a failed AnalysisRun, a
- * user aborted the release.
- */
-const explainRolloutAbort = (snapshot: ControllerSnapshot, title: string): Reason => {
-  const message = asString(findStatusCondition(snapshot.object['status'], 'Progressing')?.['message']) ?? '';
-  const cause = sanitizeControllerMessage(/^Rollout aborted update to revision \d+: (.+)/s.exec(message)?.[1] ?? '');
-  const failedCheck = listAnalysisRunChecks(snapshot).find(({ verdict }) => verdict === 'failed');
-  if (cause === '')
-    return failedCheck === undefined
-      ? createReason('aborted-by-user', `Aborted by a user in ${title}`)
-      : createReason(
-          'metric-failed',
-          `${title} reports that ${failedCheck.name} failed (${failedCheck.explanation})`,
-          failedCheck.name,
-        );
-  const [metricMessage, metric = null] = /Metric "(.+?)" assessed Failed.*/.exec(cause) ?? [];
-  if (metricMessage !== undefined) return createReason('metric-failed', `${title}: ${metricMessage}`, metric);
-  return createReason(
-    cause.includes('timed out progressing') ? 'canary-not-ready' : 'engine-failed',
-    `${title}: ${cause}`,
-  );
 };

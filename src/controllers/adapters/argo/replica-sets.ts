@@ -1,0 +1,101 @@
+// Finds the ReplicaSets and the rollback window of an Argo Rollout. The logic follows argoproj/argo-rollouts
+// 1.10.0-rc1, rollout/sync.go (`isRollbackWithinWindow`) and rollout/canary.go.
+
+import { getValueAtPointer } from '../../../kube/objects/json-patch.ts';
+import {
+  createListRef,
+  createObjectRef,
+  DEPLOYMENT,
+  getCachedList,
+  getCachedObject,
+  type KubeObject,
+  type ListRef,
+  type ObjectRef,
+  REPLICA_SET,
+} from '../../../kube/objects/objects.ts';
+import { parseKubeLabelSelector } from '../../../kube/objects/selecting.ts';
+import type { FollowedRevision } from '../../../model/external-note.ts';
+import type { ControllerSnapshot } from '../../../ports/external-controller.ts';
+import { isRecord } from '../../../util/shape.ts';
+import { getControllerUid } from '../../../workloads/deployment/read/discovery.ts';
+import { toLabelSelectorQuery } from '../../../workloads/deployment/read/selectors.ts';
+import { getCountAtPointer, getRevisionAnnotation, getStringAtPointer, hasRevisionTemplate } from '../shared.ts';
+
+export const POD_TEMPLATE_HASH_LABEL = 'rollouts-pod-template-hash';
+
+export const getCurrentPodHash = (rollout: KubeObject): string => getStringAtPointer(rollout, '/status/currentPodHash');
+
+export const getArgoPodTemplateRef = ({ ref, object }: ControllerSnapshot): ObjectRef => {
+  const name = getStringAtPointer(object, '/spec/workloadRef/name');
+  return name === '' ? ref : createObjectRef(DEPLOYMENT, ref.namespace, name);
+};
+
+/**
+ * Returns the list request for the Rollout's ReplicaSets. With `workloadRef`, the selector may come from the
+ * Deployment, so the result is empty until that is read.
+ */
+export const listArgoReplicaSetReads = (snapshot: ControllerSnapshot): readonly ListRef[] => {
+  const selector =
+    getValueAtPointer(snapshot.object, '/spec/selector') ??
+    getValueAtPointer(getCachedObject(snapshot.cache, getArgoPodTemplateRef(snapshot)) ?? {}, '/spec/selector');
+  return isRecord(selector)
+    ? [createListRef(REPLICA_SET, snapshot.ref.namespace, toLabelSelectorQuery(parseKubeLabelSelector(selector)))]
+    : [];
+};
+
+const getPodTemplateHash = ({ metadata }: KubeObject): string | undefined => metadata.labels?.[POD_TEMPLATE_HASH_LABEL];
+const getCreationTime = (replicaSet: KubeObject | null): number =>
+  Date.parse(replicaSet?.metadata.creationTimestamp ?? '');
+
+const listOwnedReplicaSets = (snapshot: ControllerSnapshot): readonly KubeObject[] =>
+  listArgoReplicaSetReads(snapshot)
+    .flatMap((list) => getCachedList(snapshot.cache, list))
+    .filter((replicaSet) => getControllerUid(replicaSet) === snapshot.object.metadata.uid);
+
+export const findReplicaSetByHash = (snapshot: ControllerSnapshot, hash: string): KubeObject | null =>
+  listOwnedReplicaSets(snapshot).find((replicaSet) => getPodTemplateHash(replicaSet) === hash) ?? null;
+
+/** Within `rollbackWindow`, Argo Rollouts skips all steps and analyses, and clears `status.abort`. */
+export const isWithinRollbackWindow = (snapshot: ControllerSnapshot, stableHash: string): boolean => {
+  const current = findReplicaSetByHash(snapshot, getCurrentPodHash(snapshot.object));
+  const stable = findReplicaSetByHash(snapshot, stableHash);
+  const replicaSetsBetween = listOwnedReplicaSets(snapshot).filter(
+    (replicaSet) =>
+      getCreationTime(current) < getCreationTime(replicaSet) && getCreationTime(replicaSet) < getCreationTime(stable),
+  );
+  return (
+    getCreationTime(current) < getCreationTime(stable) &&
+    replicaSetsBetween.length < getCountAtPointer(snapshot.object, '/spec/rollbackWindow/revisions')
+  );
+};
+
+/**
+ * Reuses the revision annotation of a formerly stable ReplicaSet with these images, because a fast rollback needs an
+ * identical template. Argo Rollouts would fast-track a failed ReplicaSet too, and does not record which were stable.
+ * Each new annotation therefore ends in the hash of the stable ReplicaSet that it replaces.
+ */
+export const chooseRevisionAnnotation = (
+  snapshot: ControllerSnapshot,
+  stableHash: string,
+  images: FollowedRevision['images'],
+  id: string,
+): string | null => {
+  const replicaSets = listOwnedReplicaSets(snapshot);
+  const liveObjects = [
+    findReplicaSetByHash(snapshot, stableHash),
+    getCachedObject(snapshot.cache, getArgoPodTemplateRef(snapshot)),
+  ];
+  const [formerStable] = replicaSets
+    .filter((replicaSet) =>
+      replicaSets.some((later) => getRevisionAnnotation(later)?.endsWith(`.${getPodTemplateHash(replicaSet)}`)),
+    )
+    .filter((replicaSet) => hasRevisionTemplate(replicaSet, { images, mark: null }))
+    .filter(
+      (replicaSet) =>
+        !liveObjects.some((liveObject) =>
+          hasRevisionTemplate(liveObject, { images, mark: getRevisionAnnotation(replicaSet) }),
+        ),
+    )
+    .sort((a, b) => getCreationTime(b) - getCreationTime(a));
+  return formerStable === undefined ? `${id}.${stableHash}` : getRevisionAnnotation(formerStable);
+};

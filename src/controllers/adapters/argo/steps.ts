@@ -1,0 +1,70 @@
+// Reads the steps of an Argo Rollout. The logic follows argoproj/argo-rollouts 1.9, rollout/canary.go and
+// utils/replicaset/canary.go.
+
+import { getValueAtPointer } from '../../../kube/objects/json-patch.ts';
+import type { KubeObject } from '../../../kube/objects/objects.ts';
+import type { ControllerStep } from '../../../model/external.ts';
+import { asCount, asRecord, isRecord, type UnknownRecord } from '../../../util/shape.ts';
+import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../../util/units.ts';
+import { asRecordArray } from '../../../workloads/deployment/read/shape.ts';
+import { getCountAtPointer, parseGoDuration } from '../shared.ts';
+
+export const CANARY_STRATEGY_PATH = '/spec/strategy/canary';
+export const BLUE_GREEN_STRATEGY_PATH = '/spec/strategy/blueGreen';
+
+export const usesBlueGreenStrategy = (rollout: KubeObject): boolean =>
+  isRecord(getValueAtPointer(rollout, BLUE_GREEN_STRATEGY_PATH));
+
+export const listArgoSpecSteps = (rollout: KubeObject): readonly UnknownRecord[] =>
+  asRecordArray(getValueAtPointer(rollout, `${CANARY_STRATEGY_PATH}/steps`));
+
+export const getCurrentStepIndex = (rollout: KubeObject): number =>
+  getCountAtPointer(rollout, '/status/currentStepIndex');
+
+export const toWeightBasisPoints = (rollout: KubeObject, weight: number): BasisPoints => {
+  const maxWeight = getCountAtPointer(rollout, `${CANARY_STRATEGY_PATH}/trafficRouting/maxTrafficWeight`) || 100;
+  return Math.min(ALL_TRAFFIC, Math.round((weight * ALL_TRAFFIC) / maxWeight));
+};
+
+/** A pause duration without a unit is in seconds. */
+const getPauseDurationMs = ({ pause }: UnknownRecord): Ms =>
+  parseGoDuration(String(asRecord(pause)['duration'] ?? '').replace(/^\d+$/, '$&s')) ?? 0;
+
+export const isIndefinitePauseStep = ({ pause }: UnknownRecord): boolean =>
+  isRecord(pause) && pause['duration'] == null;
+
+/** Lists the indexes of the Argo steps that start a reported step: the first one, and each `setWeight`. */
+const listStepStartIndexes = (steps: readonly UnknownRecord[]): readonly number[] =>
+  [...steps.keys()].filter((index) => index === 0 || steps[index]?.['setWeight'] !== undefined);
+
+const buildBlueGreenSteps = (rollout: KubeObject): readonly ControllerStep[] => [
+  {
+    weight: 0,
+    intervalMs: getCountAtPointer(rollout, `${BLUE_GREEN_STRATEGY_PATH}/autoPromotionSeconds`) * 1_000,
+    approval: getValueAtPointer(rollout, `${BLUE_GREEN_STRATEGY_PATH}/autoPromotionEnabled`) === false,
+  },
+  { weight: ALL_TRAFFIC, intervalMs: 0, approval: false },
+];
+
+/** Groups each `setWeight` with the pauses and analyses that follow it into one step. */
+export const buildArgoSteps = (rollout: KubeObject): readonly ControllerStep[] => {
+  if (usesBlueGreenStrategy(rollout)) return buildBlueGreenSteps(rollout);
+  const steps = listArgoSpecSteps(rollout);
+  return listStepStartIndexes(steps).map((start, index, starts) => {
+    const groupedSteps = steps.slice(start, starts[index + 1]);
+    return {
+      weight: toWeightBasisPoints(rollout, asCount(groupedSteps[0]?.['setWeight']) ?? 0),
+      intervalMs: groupedSteps.reduce((sum, step) => sum + getPauseDurationMs(step), 0),
+      approval: groupedSteps.some(isIndefinitePauseStep),
+    };
+  });
+};
+
+/** While `currentStepIndex` points to a `setWeight`, its pods are still starting and the previous weight applies. */
+export const findActiveArgoStepIndex = (rollout: KubeObject): number => {
+  const steps = listArgoSpecSteps(rollout);
+  const stepIndex = getCurrentStepIndex(rollout);
+  return listStepStartIndexes(steps).findLastIndex(
+    (start) => start < stepIndex || (start === stepIndex && steps[stepIndex]?.['setWeight'] === undefined),
+  );
+};

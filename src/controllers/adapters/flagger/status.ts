@@ -1,0 +1,229 @@
+// Reads a release's status from a Flagger Canary, and determines which revision it describes. The logic follows
+// fluxcd/flagger 1.44, pkg/controller/scheduler.go, pkg/canary/status.go, spec.go and util.go.
+
+import { findStatusCondition } from '../../../kube/objects/conditions.ts';
+import { listFieldManagers, toManagedFieldPath } from '../../../kube/objects/field-managers.ts';
+import { getValueAtPointer } from '../../../kube/objects/json-patch.ts';
+import { createObjectRef, DEPLOYMENT, getCachedObject, type ObjectRef } from '../../../kube/objects/objects.ts';
+import { type ExternalReleaseStatus, UNNOTICED_STATUS } from '../../../model/external.ts';
+import type { FollowedRevision } from '../../../model/external-note.ts';
+import type { ControllerSnapshot } from '../../../ports/external-controller.ts';
+import { asRecord, asString, toCanonicalJson } from '../../../util/shape.ts';
+import { ALL_TRAFFIC } from '../../../util/units.ts';
+import { isDeploymentRolledOut, parseDeployment } from '../../../workloads/deployment/read/shape.ts';
+import {
+  buildSupersededStatus,
+  createReason,
+  getCountAtPointer,
+  getStringAtPointer,
+  hasRevisionTemplate,
+} from '../shared.ts';
+import {
+  buildFlaggerSteps,
+  getAnalysisIntervalMs,
+  getFailedChecksThreshold,
+  getIterationCount,
+  getWeightAfterIterations,
+  isAnalysisSkipped,
+  listWebhookNames,
+} from './analysis.ts';
+import { explainFlaggerRollback, findLatestWarningSince, listFlaggerChecks } from './events.ts';
+
+export const getTargetDeploymentRef = ({ ref, object }: ControllerSnapshot, suffix = ''): ObjectRef =>
+  createObjectRef(DEPLOYMENT, ref.namespace, `${getStringAtPointer(object, '/spec/targetRef/name')}${suffix}`);
+
+export const getPrimaryDeploymentRef = (snapshot: ControllerSnapshot): ObjectRef =>
+  getTargetDeploymentRef(snapshot, '-primary');
+
+export const getCanaryPhase = ({ object }: ControllerSnapshot): string => getStringAtPointer(object, '/status/phase');
+
+export const isPromotionInProgress = (snapshot: ControllerSnapshot): boolean =>
+  ['Promoting', 'Finalising'].includes(getCanaryPhase(snapshot));
+
+/** Flagger gives the primary's pod template a new `flagger-id` at each promotion, and at no other time. */
+const getPromotionId = (snapshot: ControllerSnapshot): string =>
+  asString(
+    getValueAtPointer(
+      getCachedObject(snapshot.cache, getPrimaryDeploymentRef(snapshot)) ?? {},
+      '/spec/template/metadata/annotations/flagger-id',
+    ),
+  ) ?? '';
+
+/**
+ * Reads the status values by which a later poll detects a new revision. Flagger's spec hash can only be compared, not
+ * computed outside Go. `tick` keeps advancing while the phase is Failed, but `turn` does not.
+ */
+export const readStatusBaseline = (
+  snapshot: ControllerSnapshot,
+): Readonly<Record<'hash' | 'turn' | 'tick' | 'promotion', string>> => ({
+  hash: getStringAtPointer(snapshot.object, '/status/lastAppliedSpec'),
+  turn: asString(findStatusCondition(snapshot.object['status'], 'Promoted')?.['lastUpdateTime']) ?? '',
+  tick: getStringAtPointer(snapshot.object, '/status/lastTransitionTime'),
+  // A promotion in progress has already written its id, but must still count as a promotion after the baseline.
+  promotion: isPromotionInProgress(snapshot) ? 'in progress' : getPromotionId(snapshot),
+});
+
+/** The primary's images do not prove a promotion: a release that changes only configuration has the same ones. */
+const hasPromotedSinceBaseline = (snapshot: ControllerSnapshot, { baseline: initial }: FollowedRevision): boolean =>
+  getPromotionId(snapshot) !== initial['promotion'];
+
+/** When Flagger detects a new revision after a failed one, it writes the new hash while the phase is still Failed. */
+const hasRevisionFailed = (
+  snapshot: ControllerSnapshot,
+  { baseline: initial, wasThere }: FollowedRevision,
+): boolean => {
+  const current = readStatusBaseline(snapshot);
+  const isNewHash = current.hash !== initial['hash'];
+  if (getCanaryPhase(snapshot) !== 'Failed') return false;
+  if (current.turn !== initial['turn']) return isNewHash || wasThere;
+  return wasThere && !isNewHash && current.tick !== initial['tick'];
+};
+
+/**
+ * Flagger's phase stays Failed if the pod template is reverted to the promoted one. A failed change to a tracked
+ * ConfigMap or Secret leaves the same hashes, but in that case the template was not written after the failure.
+ */
+const isTemplateReverted = (
+  snapshot: ControllerSnapshot,
+  { baseline: initial, wasThere }: FollowedRevision,
+): boolean => {
+  const { hash, turn } = readStatusBaseline(snapshot);
+  if (
+    hash !== getStringAtPointer(snapshot.object, '/status/lastPromotedSpec') ||
+    (wasThere && turn !== initial['turn'])
+  )
+    return false;
+  if (Object.keys(asRecord(getValueAtPointer(snapshot.object, '/status/trackedConfigs'))).length === 0) return true;
+  const target = getCachedObject(snapshot.cache, getTargetDeploymentRef(snapshot));
+  const writers = target === null ? [] : listFieldManagers(target);
+  return writers.some(({ at, owns }) => at >= Date.parse(turn) && owns(toManagedFieldPath('spec.template')));
+};
+
+/**
+ * The primary's pod spec is a copy of the target's, with `-primary` appended to the names of ConfigMaps, Secrets and
+ * the app (pkg/canary/deployment_controller.go). A webhook may change either spec, so a difference is only a reason to
+ * wait.
+ */
+export const mayHaveUndetectedChange = (snapshot: ControllerSnapshot): boolean => {
+  const [target, primary] = [getTargetDeploymentRef(snapshot), getPrimaryDeploymentRef(snapshot)].map((ref) =>
+    toCanonicalJson(
+      getValueAtPointer(getCachedObject(snapshot.cache, ref) ?? {}, '/spec/template/spec') ?? null,
+    ).replaceAll('-primary"', '"'),
+  );
+  return target !== primary;
+};
+
+export const ANALYSIS_PHASES: readonly string[] = ['Progressing', 'WaitingPromotion'];
+const GATE_WEBHOOK_BY_PHASE: ReadonlyMap<string, string> = new Map([
+  ['Waiting', 'confirm-rollout'],
+  ['WaitingPromotion', 'confirm-promotion'],
+]);
+
+/** True if a promotion has failed and the canary has all traffic. */
+export const hasPromotionFailed = (snapshot: ControllerSnapshot): boolean =>
+  getCanaryPhase(snapshot) === 'Failed' && getCountAtPointer(snapshot.object, '/status/canaryWeight') === 100;
+
+const buildRolledBackStatus = (snapshot: ControllerSnapshot): ExternalReleaseStatus => {
+  // The last failed check happened one interval before the rollback, so the search for Events starts earlier.
+  const warning = findLatestWarningSince(
+    snapshot,
+    Date.parse(readStatusBaseline(snapshot).turn) - 1.5 * getAnalysisIntervalMs(snapshot.object),
+  );
+  const checks = listFlaggerChecks(snapshot.object, 'pending', warning);
+  return { ...UNNOTICED_STATUS, phase: 'rolled-back', reason: explainFlaggerRollback(snapshot, warning), checks };
+};
+
+/** With `skipAnalysis`, Flagger reports Succeeded before the primary has rolled out, so the primary is checked too. */
+const buildPromotionStatus = (snapshot: ControllerSnapshot, hasNewerTemplate: boolean): ExternalReleaseStatus => {
+  const primary = getCachedObject(snapshot.cache, getPrimaryDeploymentRef(snapshot));
+  const base = {
+    ...UNNOTICED_STATUS,
+    weight: null,
+    checks: listFlaggerChecks(snapshot.object, isAnalysisSkipped(snapshot.object) ? 'ignored' : 'pass'),
+  };
+  const isPrimaryRolledOut = primary !== null && isDeploymentRolledOut(parseDeployment(primary));
+  const isDeadlineExceeded =
+    findStatusCondition(primary?.['status'], 'Progressing')?.['reason'] === 'ProgressDeadlineExceeded';
+  const isTrafficOnCanary = hasPromotionFailed(snapshot);
+  if (isTrafficOnCanary || (isDeadlineExceeded && !isPrimaryRolledOut && getCanaryPhase(snapshot) === 'Succeeded')) {
+    const text = `${getPrimaryDeploymentRef(snapshot).name} did not become ready${isTrafficOnCanary ? ', and Flagger has shifted all traffic to the canary' : ''}`;
+    return {
+      ...base,
+      phase: 'stuck',
+      weight: isTrafficOnCanary ? ALL_TRAFFIC : null,
+      reason: createReason('promote-failed', text),
+    };
+  }
+  const isFinished = isPrimaryRolledOut && (hasNewerTemplate || !isPromotionInProgress(snapshot));
+  return { ...base, phase: isFinished ? 'promoted' : 'promoting' };
+};
+
+export const describePendingGate = (snapshot: ControllerSnapshot): string | null => {
+  const type = GATE_WEBHOOK_BY_PHASE.get(getCanaryPhase(snapshot));
+  return type === undefined ? null : `its ${type} webhook (${listWebhookNames(snapshot.object, type).join(', ')})`;
+};
+
+/** In the WaitingPromotion phase, `canaryWeight` is 0 although traffic stays at the last step's weight. */
+const findActiveStepIndex = (snapshot: ControllerSnapshot): number => {
+  const steps = buildFlaggerSteps(snapshot.object);
+  if (getCanaryPhase(snapshot) === 'WaitingPromotion') return steps.length - 1;
+  if (getIterationCount(snapshot.object) > 0)
+    return getCountAtPointer(snapshot.object, '/status/iterations') > 0 ? 0 : -1;
+  return steps.findLastIndex(
+    ({ weight }) => weight <= getCountAtPointer(snapshot.object, '/status/canaryWeight') * 100,
+  );
+};
+
+const buildAnalysisStatus = (snapshot: ControllerSnapshot): ExternalReleaseStatus => {
+  const { object } = snapshot;
+  const step = findActiveStepIndex(snapshot);
+  const failures = getCountAtPointer(object, '/status/failedChecks');
+  const completedIterations = getCountAtPointer(object, '/status/iterations');
+  const warning = findLatestWarningSince(snapshot, Date.parse(readStatusBaseline(snapshot).tick) - 1_000);
+  const iterations = getIterationCount(object);
+  const gate = describePendingGate(snapshot);
+
+  const activities: string[] = [];
+  if (gate !== null) activities.push(gate);
+  else if (iterations > 0 && completedIterations > 0)
+    activities.push(`iteration ${Math.min(completedIterations, iterations)}/${iterations}`);
+  if (failures > 0) activities.push(`${failures}/${getFailedChecksThreshold(object)} failed checks`);
+  if (gate === null && warning !== null) activities.push(warning);
+
+  const stepWeight =
+    getCountAtPointer(object, '/status/canaryWeight') * 100 || (buildFlaggerSteps(object)[step]?.weight ?? 0);
+  const isPastIterations = iterations > 0 && completedIterations > iterations;
+  return {
+    phase: step < 0 ? 'starting' : 'stepping',
+    step,
+    weight: isPastIterations ? getWeightAfterIterations(object) : stepWeight,
+    wait: gate === null ? null : 'approval',
+    doing: activities.join('; ') || null,
+    reason: null,
+    checks: listFlaggerChecks(object, step > 0 || completedIterations > 1 ? 'pass' : 'pending', warning),
+  };
+};
+
+export const readFlaggerReleaseStatus = (
+  snapshot: ControllerSnapshot,
+  revision: FollowedRevision,
+): ExternalReleaseStatus => {
+  const target = getCachedObject(snapshot.cache, getTargetDeploymentRef(snapshot));
+  const primary = getCachedObject(snapshot.cache, getPrimaryDeploymentRef(snapshot));
+  const phase = getCanaryPhase(snapshot);
+  // Flagger also reports Succeeded after the template is reverted, so only the primary shows which version was
+  // promoted.
+  const isPromoted = hasRevisionTemplate(primary, revision) && hasPromotedSinceBaseline(snapshot, revision);
+  if (!hasRevisionTemplate(target, revision))
+    return isPromoted ? buildPromotionStatus(snapshot, true) : buildSupersededStatus(target, primary, revision);
+  if (isPromoted) return buildPromotionStatus(snapshot, false);
+  if (phase === 'Waiting')
+    return { ...UNNOTICED_STATUS, phase: 'starting', wait: 'approval', doing: describePendingGate(snapshot) };
+  if (ANALYSIS_PHASES.includes(phase)) {
+    const isRevisionDetected = revision.wasThere || readStatusBaseline(snapshot).hash !== revision.baseline['hash'];
+    return isRevisionDetected ? buildAnalysisStatus(snapshot) : UNNOTICED_STATUS;
+  }
+  const isRolledBack = phase === 'Failed' && !hasPromotionFailed(snapshot) && !isTemplateReverted(snapshot, revision);
+  if (hasRevisionTemplate(primary, revision) && !isRolledBack) return buildPromotionStatus(snapshot, false);
+  return hasRevisionFailed(snapshot, revision) ? buildRolledBackStatus(snapshot) : UNNOTICED_STATUS;
+};

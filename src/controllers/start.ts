@@ -1,0 +1,272 @@
+// Starts or joins a release of Flagger or Argo Rollouts: writes the pod template, and annotates the controller's object.
+
+import { withoutAllowedWarnings } from '../findings/allow.ts';
+import { createFinding, type Finding, formatWarningText } from '../findings/finding.ts';
+import { toSavedFindings } from '../findings/saved.ts';
+import { readCommandAnnotation } from '../kube/objects/command-annotation.ts';
+import { formatObjectRef, type WriteRequest } from '../kube/objects/objects.ts';
+import { describeManagingTool } from '../kube/objects/owner.ts';
+import { isControllerReleaseInProgress, isControllerReleaseOver, UNNOTICED_STATUS } from '../model/external.ts';
+import {
+  type FollowedRevision,
+  isNoteForRevision,
+  pickNotifierState,
+  type ReleaseNote,
+} from '../model/external-note.ts';
+import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
+import { formatDuration } from '../util/format.ts';
+import { ok, problem, type Result } from '../util/units.ts';
+import { getRevisionAnnotation, hasRevisionTemplate, listPodTemplateImages } from './adapters/shared.ts';
+import { type ControllerPoll, logFollowMessage, sleepUnlessCancelled, type TrackedRelease } from './context.ts';
+import { applyControllerStatus } from './machine/apply-status.ts';
+import { findPodTemplateObject, findVersionPodOwner, markSnapshotStale, pollController } from './observe.ts';
+import type { ControllerPreflight } from './preflight.ts';
+import type { ControllerReleaseInput } from './prepare.ts';
+import { withPromotionCaveats } from './reconcile.ts';
+import {
+  buildCommandRemovalPatch,
+  buildLastReleasePatches,
+  buildReleaseNotePatch,
+  readReleaseNote,
+} from './release-note.ts';
+import { buildPodTemplatePatch, resolveReleaseVersion } from './release-version.ts';
+import { checkControllerRunOrder, findAnnotatedRelease, isTrackedReleasePromoted } from './run-order.ts';
+import {
+  getControllerStatus,
+  readCurrentRevision,
+  restoreTrackedRelease,
+  updateTrackedRelease,
+  withReleaseWarnings,
+} from './track.ts';
+import { buildUndoCommandRequests, listActiveCommands, sendRequestsInOrder, updateControllerObject } from './write.ts';
+
+const START_POLL_MS = 10_000;
+
+/**
+ * Describes the event that the job must wait for before there is a release to follow. Returns null if there is none.
+ */
+const describeStartBlocker = (
+  { version, isTemplateApplied }: ControllerPreflight,
+  snapshot: ControllerPoll,
+): string | null => {
+  const { controller } = snapshot;
+  if (version.owner !== null) {
+    if (hasRevisionTemplate(findPodTemplateObject(snapshot), { images: version.images, mark: null })) return null;
+    return `${describeManagingTool(version.owner)} to sync the image to ${formatObjectRef(controller.holder(snapshot))}`;
+  }
+  const isBusy =
+    !controller.startsWhilePromoting && controller.read(snapshot, readCurrentRevision(snapshot)).phase === 'promoting';
+  return isBusy && !isTemplateApplied ? `${controller.title} to finish promoting the previous release` : null;
+};
+
+interface StartSnapshots {
+  readonly snapshot: ControllerPoll;
+  /** The snapshot from the poll before `snapshot`. */
+  readonly before: ControllerPoll;
+}
+
+const waitUntilReleaseCanStart = async (
+  input: ControllerReleaseInput,
+  preflight: ControllerPreflight,
+): Promise<Result<StartSnapshots, Finding>> => {
+  const { note } = preflight;
+  const where = formatObjectRef(preflight.snapshot.ref);
+  let before = preflight.snapshot;
+  let lastMessage = '';
+  while (!input.cancelled.aborted) {
+    const pollResponse = await pollController(input, markSnapshotStale(before));
+    if (pollResponse.kind === 'missing') return problem(toApiErrorFinding(pollResponse, where, input.cluster.server));
+    const blocker = pollResponse.kind === 'ok' ? describeStartBlocker(preflight, pollResponse.value) : 'the API server';
+    if (pollResponse.kind === 'ok' && blocker === null && !input.cancelled.aborted)
+      return ok({ snapshot: pollResponse.value, before });
+    if (pollResponse.kind === 'ok') before = pollResponse.value;
+    if (input.clock.now() - note.startedAt >= note.timings.timeoutMs)
+      return problem(
+        createFinding(
+          'controller-start-timeout',
+          where,
+          `Timed out after ${formatDuration(note.timings.timeoutMs)} waiting for ${blocker}`,
+        ),
+      );
+    if (input.cancelled.aborted) break;
+
+    const message = `Waiting for ${blocker}`;
+    if (message !== lastMessage) {
+      lastMessage = message;
+      logFollowMessage(input, message);
+      const waitingState = { standing: { ...UNNOTICED_STATUS, doing: message }, commands: [] };
+      const { rollout } = restoreTrackedRelease(input, before, note);
+      input.progress(applyControllerStatus(rollout, waitingState, note, input.clock.now()));
+    }
+    await sleepUnlessCancelled(input, START_POLL_MS);
+  }
+  return problem(
+    createFinding('controller-start-cancelled', where, 'The workflow run was cancelled before anything was changed'),
+  );
+};
+
+/** Returns the revision to follow, and whether this job has to write it to the pod template. */
+const chooseRevisionToFollow = (
+  input: ControllerReleaseInput,
+  preflight: ControllerPreflight,
+  { snapshot, before }: StartSnapshots,
+): { readonly revision: FollowedRevision; readonly shouldWrite: boolean } => {
+  const { images, owner } = preflight.version;
+  const { controller } = snapshot;
+  if (owner !== null) {
+    const baseline = controller.baseline(before);
+    return { revision: { images, mark: null, baseline, wasThere: preflight.isTemplateApplied }, shouldWrite: false };
+  }
+
+  const currentRevision = { ...readCurrentRevision(snapshot), images };
+  const isBusy = isControllerReleaseInProgress(controller.read(snapshot, readCurrentRevision(snapshot)));
+  const isStopped = (readReleaseNote(snapshot.object)?.stop ?? null) !== null;
+  const isTemplateCurrent =
+    preflight.isTemplateApplied && hasRevisionTemplate(findPodTemplateObject(snapshot), currentRevision);
+  if (isTemplateCurrent && isBusy && !isStopped) return { revision: currentRevision, shouldWrite: false };
+
+  const stable = findVersionPodOwner(snapshot, 'stable');
+  // Reusing stable's revision annotation restores stable's exact pod template, which needs no canary analysis.
+  const isReturnToStable =
+    input.spec.manifest === null &&
+    hasRevisionTemplate(stable, { images, mark: null }) &&
+    (controller.returnsToStable || !isBusy);
+  // The pod template is already stable's, so nothing is written. The outcome is the controller's verdict on the current
+  // configuration.
+  if (isReturnToStable && isTemplateCurrent && currentRevision.mark === getRevisionAnnotation(stable))
+    return { revision: currentRevision, shouldWrite: false };
+  const revisionAnnotation = isReturnToStable
+    ? getRevisionAnnotation(stable)
+    : controller.markFor(snapshot, images, input.rolloutId);
+  return { revision: { ...currentRevision, mark: revisionAnnotation, wasThere: false }, shouldWrite: true };
+};
+
+/**
+ * Reports the outcome of the previous release. Its release annotation is being replaced, so its pull request would
+ * otherwise never get a result.
+ */
+const reportPreviousRelease = async (
+  input: ControllerReleaseInput,
+  previousNote: ReleaseNote,
+  snapshots: readonly ControllerPoll[],
+): Promise<void> => {
+  const finishedRelease = snapshots
+    .map((snapshot) => updateTrackedRelease(input, restoreTrackedRelease(input, snapshot, previousNote)))
+    .find((release) => isControllerReleaseOver(getControllerStatus(release)));
+  if (finishedRelease === undefined) return;
+  const { rollout } = withPromotionCaveats(finishedRelease);
+  void input.notifier?.reportAndFlush(rollout);
+  await input.reportOtherRelease(rollout);
+};
+
+const writePodTemplate = async (
+  input: ControllerReleaseInput,
+  snapshot: ControllerPoll,
+  revision: FollowedRevision,
+): Promise<Finding | null> => {
+  const templateObject = findPodTemplateObject(snapshot);
+  const where = formatObjectRef(snapshot.controller.holder(snapshot));
+  if (templateObject === null) return createFinding('controller-target-missing', where, `${where} was deleted`);
+  const previousNote = readReleaseNote(snapshot.object);
+  // A `promote` command from the previous release is undone first, so that this release does not skip its analysis.
+  const requests: WriteRequest[] = [];
+  if (previousNote !== null && listActiveCommands(previousNote).includes('promote'))
+    requests.push(...snapshot.controller.undo(snapshot, 'promote'));
+  const version = resolveReleaseVersion(input.spec, snapshot, templateObject);
+  requests.push(buildPodTemplatePatch(snapshot, version, revision.mark));
+  const writeProblem = await sendRequestsInOrder(input, requests);
+  if (writeProblem === null) return null;
+  // The write may have succeeded even though its response was lost.
+  const repoll = await pollController(input, markSnapshotStale(snapshot));
+  if (repoll.kind === 'ok' && hasRevisionTemplate(findPodTemplateObject(repoll.value), revision)) return null;
+  return toApiErrorFinding(writeProblem, where, input.cluster.server);
+};
+
+/**
+ * Writes this release's annotation, and removes the commands that the previous release left on the object. Returns any
+ * failure as a warning.
+ */
+const replaceReleaseNote = async (
+  input: ControllerReleaseInput,
+  snapshot: ControllerPoll,
+  note: ReleaseNote,
+  previousNote: ReleaseNote | null,
+): Promise<readonly string[]> => {
+  const previousRelease = previousNote === null ? null : findAnnotatedRelease(input, snapshot);
+  const writeProblem = await updateControllerObject(input, snapshot, (freshSnapshot) => {
+    const { ref, object } = freshSnapshot;
+    const requests: WriteRequest[] = [];
+    if (previousNote !== null) requests.push(...buildUndoCommandRequests(freshSnapshot, previousNote));
+    if (previousRelease !== null && isTrackedReleasePromoted(previousRelease))
+      requests.push(...buildLastReleasePatches(ref, object, previousRelease.note.run));
+    requests.push(buildReleaseNotePatch(ref, object, note));
+    if (readCommandAnnotation(object) !== null && !note.revision.wasThere)
+      requests.push(buildCommandRemovalPatch(ref, object));
+    return requests;
+  });
+  if (writeProblem === null) return [];
+  return [`Could not annotate the release, so comment commands and sweeps will not find it: ${writeProblem.message}`];
+};
+
+/** Starts the release, joins it if it is already in progress, or waits until a GitOps tool has synced it. */
+export const startOrJoinRelease = async (
+  input: ControllerReleaseInput,
+  preflight: ControllerPreflight,
+): Promise<Result<TrackedRelease, Finding>> => {
+  const waitResult = await waitUntilReleaseCanStart(input, preflight);
+  if (!waitResult.ok) return waitResult;
+  const { snapshot, before } = waitResult.value;
+  // If a GitOps tool writes the pod template, the order of commits decides, so the order of workflow runs is not
+  // checked.
+  const orderProblem = preflight.version.owner === null ? checkControllerRunOrder(input, snapshot) : null;
+  if (orderProblem?.severity === 'error') return problem(orderProblem);
+
+  const { revision, shouldWrite } = chooseRevisionToFollow(input, preflight, waitResult.value);
+  const existingNote = readReleaseNote(snapshot.object);
+  const joinedNote =
+    existingNote !== null && !shouldWrite && revision.wasThere && isNoteForRevision(existingNote, revision)
+      ? existingNote
+      : null;
+  const previousNote = joinedNote === null ? existingNote : null;
+  const { id, startedAt, asked, steps, leftAt } = joinedNote ?? { ...preflight.note, startedAt: input.clock.now() };
+  const fromImages = (joinedNote?.fromImages ?? listPodTemplateImages(findVersionPodOwner(before, 'stable'))).filter(
+    ({ container }) => revision.images.some((image) => image.container === container),
+  );
+  const note = {
+    ...preflight.note,
+    ...pickNotifierState(joinedNote),
+    revision,
+    fromImages,
+    id,
+    startedAt,
+    asked,
+    steps,
+  };
+
+  input.onReleaseStarted(snapshot.ref.namespace, note);
+  if (shouldWrite) {
+    const writeProblem = await writePodTemplate(input, snapshot, revision);
+    if (writeProblem !== null) return problem(writeProblem);
+  }
+  logFollowMessage(
+    input,
+    `${formatObjectRef(snapshot.controller.holder(snapshot))} ${shouldWrite ? 'now has' : 'has'} the new version. Following ${formatObjectRef(snapshot.ref)}`,
+  );
+  // An object that a GitOps tool manages is annotated only if pull request comments must find the release, or if it
+  // already has a release annotation.
+  const shouldAnnotate = preflight.version.owner === null || note.run.pullRequest !== null || existingNote !== null;
+  const annotationWarnings = shouldAnnotate ? await replaceReleaseNote(input, snapshot, note, previousNote) : [];
+  if (previousNote !== null) {
+    const repoll = await pollController(input, markSnapshotStale(snapshot));
+    const snapshots = [before];
+    if (repoll.kind === 'ok') snapshots.push(repoll.value);
+    await reportPreviousRelease(input, previousNote, snapshots);
+  }
+
+  const release = { ...restoreTrackedRelease(input, markSnapshotStale(snapshot), { ...note, leftAt }), note };
+  const findings = [...preflight.findings];
+  if (orderProblem !== null) findings.push(orderProblem);
+  const warnings = withoutAllowedWarnings(findings, input.spec.surroundings.allow);
+  const rollout = { ...release.rollout, findings: toSavedFindings(warnings) };
+  return ok(withReleaseWarnings({ ...release, rollout }, ...warnings.map(formatWarningText), ...annotationWarnings));
+};
