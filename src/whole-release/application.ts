@@ -127,9 +127,8 @@ export const createApplication = ({
     if (client !== null) return client.ok ? loadHelmChart(reader, spec, client.value, isInstall) : client;
     if (spec.apply.length > 0) return loadManifests(reader, spec);
     const splitResult = await separateMigrations(reader, spec, [], { images });
-    return splitResult.ok
-      ? ok({ ...splitResult.value, digest: computeReleaseDigest([images, spec.followers, splitResult.value]) })
-      : splitResult;
+    if (!splitResult.ok) return splitResult;
+    return ok({ ...splitResult.value, digest: computeReleaseDigest([images, spec.followers, splitResult.value]) });
   };
 
   const getSource: Application['source'] = async (namespace, isInstall = false, images = spec?.images ?? []) =>
@@ -141,19 +140,20 @@ export const createApplication = ({
     return cacheSource(await reloadChartWithGeneratedValues(reader, spec, client, isInstall, earlierSource.value));
   };
 
-  const applyGeneratedDocuments: Application['useGenerated'] = async (documents) =>
-    cachedSource === null || spec === undefined
-      ? problem([NO_INPUTS_FINDING])
-      : cacheSource(await withGeneratedValues(reader, spec, cachedSource, documents));
+  const applyGeneratedDocuments: Application['useGenerated'] = async (documents) => {
+    if (cachedSource === null || spec === undefined) return problem([NO_INPUTS_FINDING]);
+    return cacheSource(await withGeneratedValues(reader, spec, cachedSource, documents));
+  };
 
   const findDeploymentNamespace: Application['findNamespace'] = async (deployment) => {
     if (command !== null) return command.ok ? command.value.namespace : null;
-    const sourceResult = spec === undefined || spec.apply.length === 0 ? null : await getSource('');
-    const objects = sourceResult?.ok ? sourceResult.value.objects : [];
-    return (
-      objects.find(({ kind, metadata }) => kind === 'Deployment' && metadata.name === deployment)?.metadata.namespace ??
-      null
+    if (spec === undefined || spec.apply.length === 0) return null;
+    const source = await getSource('');
+    if (!source.ok) return null;
+    const match = source.value.objects.find(
+      ({ kind, metadata }) => kind === 'Deployment' && metadata.name === deployment,
     );
+    return match?.metadata.namespace ?? null;
   };
 
   const getInstalledRevision: Application['revision'] = async (client, number) => {

@@ -148,18 +148,20 @@ export const reloadChartWithGeneratedValues = async (
   const loaded = await loadHelmChart(reader, spec, helm, isInstall);
   const chart = loaded.ok ? loaded.value.chart : undefined;
   if (!loaded.ok || chart === undefined) return loaded;
-  const differingDocuments =
-    earlierSource.chart &&
-    (await findDocumentsWithGeneratedValues(reader.tools, chart.release, earlierSource.chart.release));
-  if (differingDocuments?.length === 0) return loaded;
+  if (earlierSource.chart !== undefined) {
+    const differingDocuments = await findDocumentsWithGeneratedValues(
+      reader.tools,
+      chart.release,
+      earlierSource.chart.release,
+    );
+    if (differingDocuments.length === 0) return loaded;
+  }
   // The earlier render may differ because the cluster has changed since. A second render made right away differs only
   // in generated values.
   const secondRender = await helm.render(isInstall);
   if (!secondRender.ok) return problem([secondRender.problem]);
-  const generated =
-    secondRender.value === null
-      ? []
-      : await findDocumentsWithGeneratedValues(reader.tools, chart.release, secondRender.value);
+  if (secondRender.value === null) return ok({ ...loaded.value, chart: { ...chart, generated: [] } });
+  const generated = await findDocumentsWithGeneratedValues(reader.tools, chart.release, secondRender.value);
   return ok({ ...loaded.value, chart: { ...chart, generated } });
 };
 

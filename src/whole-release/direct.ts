@@ -6,7 +6,7 @@ import type { LockLossCheck } from '../rollout/reconciler/lease.ts';
 import { sleepIgnoringCancellation } from '../rollout/reconciler/retry.ts';
 import type { Ms } from '../util/units.ts';
 import { appendRemainingTasks } from './driver.ts';
-import { buildWriteReleaseRecordTask } from './tasks/objects.ts';
+import { buildWriteReleaseRecordTask } from './tasks/release-record.ts';
 import { listTasksForStep } from './tasks/steps.ts';
 import { runTasksUntilBlocked, type TaskContext } from './tasks/task.ts';
 
@@ -30,7 +30,8 @@ const runApplicationStep = async (
 ): Promise<Reason | null> => {
   const { clock } = context.application;
   const tasks = listTasksForStep(context, step, NO_APPLICATION_PROGRESS, isRolledBack);
-  let [progress, lastResponseAt]: [ApplicationProgress, Ms] = [NO_APPLICATION_PROGRESS, clock.now()];
+  let progress: ApplicationProgress = NO_APPLICATION_PROGRESS;
+  let lastResponseAt = clock.now();
   const isCancelled = (): boolean => options.cancelled.aborted && step !== 'clean-up';
   for (;;) {
     const lockLossMessage = await options.lockLoss();
@@ -68,11 +69,17 @@ export const applyWithoutCanary = async (
 ): Promise<{ readonly reason: Reason; readonly isRolledBack: boolean } | null> => {
   const giveUpAt = context.application.clock.now() + options.timeoutMs;
   const prepareFailure = await runApplicationStep(context, 'prepare', options, giveUpAt);
-  const upgradeFailure = prepareFailure ?? (await runApplicationStep(context, 'promote', options, giveUpAt));
-  const reason = upgradeFailure ?? (await runApplicationStep(context, 'finish', options, giveUpAt));
-  // Records the failure, so that the next release does not use a failed first install as its stable baseline.
-  if (prepareFailure === null && upgradeFailure !== null && upgradeFailure.code !== 'lock-lost')
-    await buildWriteReleaseRecordTask(context, false).run(0);
+  let reason = prepareFailure;
+  if (prepareFailure === null) {
+    reason = await runApplicationStep(context, 'promote', options, giveUpAt);
+    if (reason === null) {
+      reason = await runApplicationStep(context, 'finish', options, giveUpAt);
+    } else if (reason.code !== 'lock-lost') {
+      // Records the failure, so that the next release does not use a failed first install as its stable baseline.
+      await buildWriteReleaseRecordTask(context, false).run(0);
+    }
+  }
+
   // The objects of a failed first release are kept, because they may hold data that its migration wrote.
   const isRolledBack = prepareFailure !== null && context.plan.isFirst !== true;
   const cleanUpFailure = await runApplicationStep(context, 'clean-up', options, Number.POSITIVE_INFINITY, isRolledBack);

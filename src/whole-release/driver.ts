@@ -14,23 +14,20 @@ import {
   describeMissingFiles,
   findMatchingHelmClient,
   findMatchingReleaseSource,
-  runWithReleaseObjects,
+  loadReleaseObjects,
 } from './tasks/release-files.ts';
 import { listTasksForStep } from './tasks/steps.ts';
-import { runTasksUntilBlocked, TASK_DONE, type Task, type TaskContext, type TaskRunResult } from './tasks/task.ts';
+import { runTasksUntilBlocked, type Task, type TaskContext, type TaskRunResult } from './tasks/task.ts';
 
 const MAX_LISTED_TASKS = 20;
 
 /** Appends to a failure's text the tasks that were not run because of it. */
 export const appendRemainingTasks = (reason: Reason, remainingTasks: readonly Task[]): Reason => {
   const taskTitles = remainingTasks.flatMap(({ title }) => title ?? []);
-  const moreSuffix = taskTitles.length > MAX_LISTED_TASKS ? `, and ${taskTitles.length - MAX_LISTED_TASKS} more` : '';
-  return taskTitles.length === 0
-    ? reason
-    : {
-        ...reason,
-        text: `${reason.text}. Still due: ${taskTitles.slice(0, MAX_LISTED_TASKS).join(', ')}${moreSuffix}`,
-      };
+  if (taskTitles.length === 0) return reason;
+  let text = `${reason.text}. Still due: ${taskTitles.slice(0, MAX_LISTED_TASKS).join(', ')}`;
+  if (taskTitles.length > MAX_LISTED_TASKS) text += `, and ${taskTitles.length - MAX_LISTED_TASKS} more`;
+  return { ...reason, text };
 };
 
 const toWriteOutcome = (step: ApplicationStep, { progress, result, remainingTasks }: TaskRunResult): WriteOutcome => {
@@ -57,18 +54,16 @@ const toWriteOutcome = (step: ApplicationStep, { progress, result, remainingTask
       {},
       `Could not ${remainingTasks[0]?.title ?? 'clean up'}. ${reason.text}`,
     );
-  return result.undoes
-    ? buildDoneOutcome(progress, { undoes: reason })
-    : { kind: 'refused', code: reason.code, reason: reason.text, final: true };
+  if (result.undoes) return buildDoneOutcome(progress, { undoes: reason });
+  return { kind: 'refused', code: reason.code, reason: reason.text, final: true };
 };
 
 export const createApplicationDriver = (application: Application): ApplicationDriver => {
   const buildTaskContext = ({ plan: rollout }: Rollout, log: TaskContext['log']): TaskContext | null => {
     const { application: plan, namespace, deployment, rolloutId } = rollout.target;
+    if (plan === undefined) return null;
     const stable = createObjectRef(DEPLOYMENT, namespace, deployment);
-    return plan === undefined
-      ? null
-      : { application, plan, stable, rolloutId, readyMs: rollout.timings.readyMs, rollout, log };
+    return { application, plan, stable, rolloutId, readyMs: rollout.timings.readyMs, rollout, log };
   };
   return {
     advance: async (rollout, step, { isWanted, log }) => {
@@ -79,22 +74,22 @@ export const createApplicationDriver = (application: Application): ApplicationDr
       if (tasks.every(({ key }) => progress.done.includes(key))) return null;
       const taskRun = await runTasksUntilBlocked(context, tasks, progress, isWanted);
       const isStuck = taskRun.progress === progress && taskRun.result.kind === 'done';
-      return isStuck
-        ? { kind: 'failed', code: 'cancelled', reason: 'the rollout no longer holds its lock' }
-        : toWriteOutcome(step, taskRun);
+      if (isStuck) return { kind: 'failed', code: 'cancelled', reason: 'the rollout no longer holds its lock' };
+      return toWriteOutcome(step, taskRun);
     },
     restoreEnv: async (rollout) => {
-      const [context, savedTemplate] = [buildTaskContext(rollout, () => undefined), rollout.plan.target.template];
+      const context = buildTaskContext(rollout, () => undefined);
+      const savedTemplate = rollout.plan.target.template;
       if (context === null || !hasHashedEnvValues(savedTemplate)) return null;
-      let template = savedTemplate;
-      await runWithReleaseObjects(context, (objects) => {
-        template = withEnvValuesRestored(asRecord(savedTemplate), objects.map(getWorkloadPodTemplate)) as Json;
-        return TASK_DONE;
-      });
+      const objects = await loadReleaseObjects(context);
+      if (!objects.ok) return null;
+      const template = withEnvValuesRestored(
+        asRecord(savedTemplate),
+        objects.value.map(getWorkloadPodTemplate),
+      ) as Json;
+      if (toCanonicalJson(template) === toCanonicalJson(savedTemplate)) return null;
       const advanced = { progress: rollout.application ?? NO_APPLICATION_PROGRESS, waitingFor: null, template };
-      return toCanonicalJson(template) === toCanonicalJson(savedTemplate)
-        ? null
-        : { kind: 'done', notes: [], advanced };
+      return { kind: 'done', notes: [], advanced };
     },
     lacks: async (rollout) => {
       const context = buildTaskContext(rollout, () => undefined);

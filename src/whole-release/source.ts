@@ -79,7 +79,8 @@ export const concatResultLists = <Value>(
   results: readonly ResultOrFindings<readonly Value[]>[],
 ): ResultOrFindings<readonly Value[]> => {
   const findings = results.flatMap((result) => (result.ok ? [] : result.problem));
-  return findings.length > 0 ? problem(findings) : ok(results.flatMap((result) => (result.ok ? result.value : [])));
+  if (findings.length > 0) return problem(findings);
+  return ok(results.flatMap((result) => (result.ok ? result.value : [])));
 };
 
 export const parseSourceObjects = async (
@@ -90,10 +91,10 @@ export const parseSourceObjects = async (
   options: ReadOptions = {},
 ): Promise<ResultOrFindings<readonly KubeObject[]>> => {
   const parsed = await readManifestObjects(tools, file, text, options);
-  if (parsed.ok) secrets.addObjects(parsed.value);
-  return parsed.ok
-    ? parsed
-    : problem([createFinding(input === 'helm' ? 'helm-failed' : 'apply-unreadable', input, parsed.problem)]);
+  if (!parsed.ok)
+    return problem([createFinding(input === 'helm' ? 'helm-failed' : 'apply-unreadable', input, parsed.problem)]);
+  secrets.addObjects(parsed.value);
+  return parsed;
 };
 
 /**
@@ -112,9 +113,8 @@ const buildKustomization = async (
   path: string,
   folder: string,
 ): Promise<ResultOrFindings<readonly KubeObject[]>> => {
-  const kustomizeResult = await reader.tools.run('kustomize', ['build', folder]);
-  const buildResult =
-    kustomizeResult.kind === 'exited' ? kustomizeResult : await reader.tools.run('kubectl', ['kustomize', folder]);
+  let buildResult = await reader.tools.run('kustomize', ['build', folder]);
+  if (buildResult.kind !== 'exited') buildResult = await reader.tools.run('kubectl', ['kustomize', folder]);
   if (buildResult.kind === 'not-installed') {
     const message = `${path} is a kustomization, and neither \`kustomize\` nor \`kubectl\` is on the PATH`;
     return problem([createFinding('program-not-installed', input, message, 'Install one of them in an earlier step')]);
@@ -212,6 +212,8 @@ export const loadManifests = async (
   spec: ApplicationSpec,
 ): Promise<ResultOrFindings<ReleaseSource>> => {
   const readResult = await readManifestPaths(reader, 'apply', spec.apply);
-  const splitResult = readResult.ok ? await separateMigrations(reader, spec, readResult.value, {}) : readResult;
-  return splitResult.ok ? ok({ ...splitResult.value, digest: computeReleaseDigest(splitResult.value) }) : splitResult;
+  if (!readResult.ok) return readResult;
+  const splitResult = await separateMigrations(reader, spec, readResult.value, {});
+  if (!splitResult.ok) return splitResult;
+  return ok({ ...splitResult.value, digest: computeReleaseDigest(splitResult.value) });
 };

@@ -96,9 +96,8 @@ export const createHelmClient = (context: HelmContext): HelmClient => {
     const flags = ['--history-max=0', ...formatHelmFlags(selectHelmFlags(command.flags, ROLLBACK_FLAGS))];
     if (!runsHooks) flags.push('--no-hooks');
     const result = await runHelm(context, tools, ['rollback', release, String(number), ...flags]);
-    return result.kind === 'succeeded'
-      ? ok(null)
-      : reportHelmFailure(context, result, `roll ${release} back to revision ${number}`);
+    if (result.kind === 'succeeded') return ok(null);
+    return reportHelmFailure(context, result, `roll ${release} back to revision ${number}`);
   };
 
   return {

@@ -90,12 +90,9 @@ export const findDocumentsWithGeneratedValues = async (
   secondRender: HelmRelease,
 ): Promise<readonly GeneratedDocument[]> => {
   const secondDocuments = await findDifferingDocuments(tools, secondRender, listReleaseDocuments(release));
+  const firstDocuments = await findDifferingDocuments(tools, release, listReleaseDocuments(secondRender));
   const generated: GeneratedDocument[] = [];
-  for (const [id, { text, object }] of await findDifferingDocuments(
-    tools,
-    release,
-    listReleaseDocuments(secondRender),
-  )) {
+  for (const [id, { text, object }] of firstDocuments) {
     const secondObject = secondDocuments.get(id)?.object;
     if (secondObject === undefined || serializeWithoutAnnotations(object) === serializeWithoutAnnotations(secondObject))
       continue;

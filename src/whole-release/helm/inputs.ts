@@ -67,9 +67,8 @@ const fetchChartArchive = (context: HelmContext, chart: string): AsyncHelmResult
     if (result.kind !== 'succeeded') return reportHelmFailure(context, result, action);
     // With `--verify`, Helm also saves the provenance file in this folder, so it is skipped.
     const archive = folder.readFile((name) => !name.endsWith('.prov') && !name.startsWith('secret-'));
-    return archive === null
-      ? reportHelmFailure(context, { kind: 'failed', error: 'it wrote no archive' }, action)
-      : ok(archive);
+    if (archive === null) return reportHelmFailure(context, { kind: 'failed', error: 'it wrote no archive' }, action);
+    return ok(archive);
   });
 
 /**
@@ -82,9 +81,8 @@ const renderEmptyChart = (context: HelmContext, flags: readonly HelmFlag[]): Asy
     folder.writeFile('values/templates/NOTES.txt', `{{ range .Values.${FILES_KEY} }}{{ b64enc . }},{{ end }}`);
     const words = ['install', 'canary-rollout-values', `${folder.path}/values`, '--dry-run=client', '--output=json'];
     const result = await runHelm(context, folder, [...words, ...formatHelmFlags(flags)]);
-    return result.kind === 'succeeded'
-      ? ok(parseHelmJsonOutput(result.stdout))
-      : reportHelmFailure(context, result, 'read the values');
+    if (result.kind !== 'succeeded') return reportHelmFailure(context, result, 'read the values');
+    return ok(parseHelmJsonOutput(result.stdout));
   });
 
 /** JSON allows these characters in a string, but YAML rejects them or reads them as line breaks. */

@@ -148,6 +148,7 @@ export const selectRemainingFieldConflicts = (
   conflicts: readonly FieldConflict[],
   isMigrating: boolean,
 ): readonly FieldConflict[] => {
-  const resolvedManagers = [...listOwnFieldManagers(live), ...(isMigrating ? [HELM_MANAGER] : [])];
+  const resolvedManagers = [...listOwnFieldManagers(live)];
+  if (isMigrating) resolvedManagers.push(HELM_MANAGER);
   return conflicts.filter(({ manager }) => !resolvedManagers.includes(manager));
 };

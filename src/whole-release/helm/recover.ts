@@ -57,7 +57,8 @@ const hasUnfinishedWorkloads = async ({ cluster }: Application, storedRevision: 
       createApiTimeoutSignal(),
     );
     if (live.kind !== 'ok') continue;
-    if (type === JOB ? !hasJobEnded(live.value) : getWorkloadReadiness(live.value).kind !== 'ready') return true;
+    const isFinished = type === JOB ? hasJobEnded(live.value) : getWorkloadReadiness(live.value).kind === 'ready';
+    if (!isFinished) return true;
   }
   return false;
 };

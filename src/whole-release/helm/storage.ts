@@ -71,9 +71,8 @@ export const readStoredHelmRevision = async (
       buildHelmStorageName(revisionRef.release, revisionRef.revision),
     );
     const result = await cluster.read(ref, signal);
-    return result.kind === 'ok'
-      ? { kind: 'ok', value: parseStoredRevision(ref, result.value, revisionRef.revision) }
-      : result;
+    if (result.kind !== 'ok') return result;
+    return { kind: 'ok', value: parseStoredRevision(ref, result.value, revisionRef.revision) };
   };
   const secret = await readRevisionFromKind(SECRET);
   if (secret.kind !== 'missing' && secret.kind !== 'forbidden') return secret;

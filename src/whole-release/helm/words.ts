@@ -26,10 +26,13 @@ const CONDITIONAL_EXPANSION = /'[^']*'|\\.|\$\{(\w+):\+((?:\$\{\w+\}|[^}])*)\}/g
  * messages never quote a value.
  */
 export const splitShellWords = (commandLine: string, environment: EnvironmentVariables): Result<ShellWords, string> => {
-  const line = commandLine.replace(CONDITIONAL_EXPANSION, (match: string, name?: string, text = '') =>
-    name === undefined ? match : environment[name] ? text : '',
-  );
-  const [words, unset, unsupported]: [string[], string[], string[]] = [[], [], []];
+  const line = commandLine.replace(CONDITIONAL_EXPANSION, (match: string, name?: string, text = '') => {
+    if (name === undefined) return match;
+    return environment[name] ? text : '';
+  });
+  const words: string[] = [];
+  const unset: string[] = [];
+  const unsupported: string[] = [];
   const variables: Record<string, string> = {};
   const expandShellVariables = (text: string): string =>
     text.replace(
@@ -37,10 +40,13 @@ export const splitShellWords = (commandLine: string, environment: EnvironmentVar
       (match: string, escaped?: string, bare?: string, braced?: string, fallback?: string) => {
         const name = bare ?? braced;
         if (escaped !== undefined) return escaped === '\n' ? '' : escaped;
-        if (name === undefined) unsupported.push(match === '`' ? 'a backtick' : `\`${match}\``);
-        else if (fallback === undefined && environment[name] === undefined) unset.push(name);
-        const value = environment[name ?? ''];
-        if (name !== undefined && value) variables[name] = value;
+        if (name === undefined) {
+          unsupported.push(match === '`' ? 'a backtick' : `\`${match}\``);
+          return '';
+        }
+        const value = environment[name];
+        if (value === undefined && fallback === undefined) unset.push(name);
+        if (value) variables[name] = value;
         return value || (fallback ?? '');
       },
     );
@@ -60,5 +66,6 @@ export const splitShellWords = (commandLine: string, environment: EnvironmentVar
     }
   }
   if (unsupported.length > 0) return problem(`Helm runs without a shell, so ${unsupported[0]} does not work here`);
-  return ok({ words: word === null ? words : [...words, word], unset, variables });
+  if (word !== null) words.push(word);
+  return ok({ words, unset, variables });
 };

@@ -111,9 +111,11 @@ export const convertRejectedDocuments = async (
     if (document.ok || conversions.has(document.problem.source.text)) continue;
     if (!canToolsConvertDocument(document.problem) || conversions.size >= MAX_CONVERSIONS) break;
     const yaml = document.problem.source.text;
-    const json = await tools.withFolder(
-      async (folder) => (await convertWithKubectl(folder, yaml)) ?? convertWithHelm(folder, yaml),
-    );
+    const json = await tools.withFolder(async (folder) => {
+      const kubectlJson = await convertWithKubectl(folder, yaml);
+      if (kubectlJson !== null) return kubectlJson;
+      return convertWithHelm(folder, yaml);
+    });
     if (json === null) break;
     conversions.set(yaml, json);
   }

@@ -30,7 +30,8 @@ interface MergePosition {
 const findPatchMergeKey = ({ kind, path }: MergePosition): string | undefined => {
   if (kind === null) return undefined;
   if (path.at(-1) !== 'ports') return MERGE_KEYS.get(path.at(-1) ?? '');
-  return kind === 'Service' ? 'port' : /ontainers$/.test(path.at(-2) ?? '') ? 'containerPort' : undefined;
+  if (kind === 'Service') return 'port';
+  return /ontainers$/.test(path.at(-2) ?? '') ? 'containerPort' : undefined;
 };
 
 /** A merge key can repeat, for example if one port is listed for both TCP and UDP, so duplicates get a suffix. */
@@ -52,11 +53,9 @@ const mergeListByKey = (
   key: string | null,
   position: MergePosition,
 ): unknown => {
-  const [lastAppliedItems, desiredItems, liveItems] = [
-    indexListByMergeKey(lastApplied, key),
-    indexListByMergeKey(desired, key),
-    indexListByMergeKey(live, key),
-  ];
+  const lastAppliedItems = indexListByMergeKey(lastApplied, key);
+  const desiredItems = indexListByMergeKey(desired, key);
+  const liveItems = indexListByMergeKey(live, key);
   const mergedItems = [...desiredItems].map(([id, item]) =>
     threeWayMergeValue(lastAppliedItems.get(id), item, liveItems.get(id), position),
   );
@@ -151,11 +150,14 @@ export const toFieldSkeleton = (value: unknown, isListItem = false): unknown => 
 };
 
 /** Computes the JSON merge patch (RFC 7386) from one object to another. The patch is empty if they are equal. */
-export const computeJsonMergePatch = (from: UnknownRecord, to: UnknownRecord): UnknownRecord =>
-  Object.fromEntries(
-    [...new Set([...Object.keys(from), ...Object.keys(to)])].flatMap((key) => {
-      const [before, after] = [from[key], to[key]];
-      if (toCanonicalJson(before) === toCanonicalJson(after)) return [];
-      return [[key, isRecord(before) && isRecord(after) ? computeJsonMergePatch(before, after) : (after ?? null)]];
-    }),
-  );
+export const computeJsonMergePatch = (from: UnknownRecord, to: UnknownRecord): UnknownRecord => {
+  const changes = new Map<string, unknown>();
+  for (const key of new Set([...Object.keys(from), ...Object.keys(to)])) {
+    const before = from[key];
+    const after = to[key];
+    if (toCanonicalJson(before) === toCanonicalJson(after)) continue;
+    if (isRecord(before) && isRecord(after)) changes.set(key, computeJsonMergePatch(before, after));
+    else changes.set(key, after ?? null);
+  }
+  return Object.fromEntries(changes);
+};

@@ -25,7 +25,6 @@ export const readReleaseRecord = (stable: KubeObject | null): ReleaseRecord | nu
   const { data } = releaseRecordSchema.safeParse(
     parseJson(getObjectAnnotation(stable, RELEASE_RECORD_ANNOTATION) ?? ''),
   );
-  return data !== undefined && (data.template === undefined || data.template === computePodTemplateDigest(stable))
-    ? data
-    : null;
+  if (data === undefined) return null;
+  return data.template === undefined || data.template === computePodTemplateDigest(stable) ? data : null;
 };

@@ -73,11 +73,14 @@ export const withWorkloadImages = (object: KubeObject, images: readonly Containe
 };
 
 /** Finds each container that runs the repository of one of `images`, and pairs it with that image. */
-export const matchImagesByRepository = (object: KubeObject, images: readonly string[]): readonly ContainerImage[] =>
-  listWorkloadImages(object).flatMap(({ container, image: currentImage }) => {
+export const matchImagesByRepository = (object: KubeObject, images: readonly string[]): readonly ContainerImage[] => {
+  const matches: ContainerImage[] = [];
+  for (const { container, image: currentImage } of listWorkloadImages(object)) {
     const image = images.find((candidate) => getImageRepository(candidate) === getImageRepository(currentImage));
-    return image === undefined ? [] : [{ container, image }];
-  });
+    if (image !== undefined) matches.push({ container, image });
+  }
+  return matches;
+};
 
 export type Readiness = { readonly kind: 'ready' } | { readonly kind: 'waiting' | 'failed'; readonly why: string };
 
@@ -98,7 +101,8 @@ const getReadinessFromPodCounts = (
  * counts as ready.
  */
 export const getWorkloadReadiness = (object: KubeObject): Readiness => {
-  const [spec, status] = [asRecord(object['spec']), asRecord(object['status'])];
+  const spec = asRecord(object['spec']);
+  const status = asRecord(object['status']);
   const readStatusCount = (key: string): number => asCount(status[key]) ?? 0;
   const strategy = asRecord(spec['updateStrategy']);
   if (spec['paused'] === true || strategy['type'] === 'OnDelete') return READY;

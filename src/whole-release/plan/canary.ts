@@ -91,9 +91,8 @@ export const buildCanarySpec = (planning: PlanningContext, applicationPlan: Appl
 /** Returns the name of the Secret that a controller creates from a Certificate, ExternalSecret or SealedSecret. */
 const findGeneratedSecretName = ({ kind, metadata, spec }: KubeObject): unknown => {
   if (kind === 'Certificate') return asRecord(spec)['secretName'];
-  return kind === 'ExternalSecret' || kind === 'SealedSecret'
-    ? (asRecord(asRecord(spec)['target'])['name'] ?? metadata.name)
-    : null;
+  if (kind !== 'ExternalSecret' && kind !== 'SealedSecret') return null;
+  return asRecord(asRecord(spec)['target'])['name'] ?? metadata.name;
 };
 
 /**

@@ -8,7 +8,7 @@ import { toCanonicalJson } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
 import type { HelmClient } from '../helm/client.ts';
 import { ROLLBACK_ON_FAILURE_FLAGS } from '../helm/command.ts';
-import { buildFieldConflictFinding, findServerSideApplyConflicts } from '../helm/conflicts.ts';
+import { type ApplyCandidate, buildFieldConflictFinding, findServerSideApplyConflicts } from '../helm/conflicts.ts';
 import { parseRenderedDocument, withLiveSecretValues } from '../helm/generated.ts';
 import { findHelmRollbackTarget, type HelmRevision, isRevisionPending } from '../helm/history.ts';
 import { selectRemainingFieldConflicts } from '../helm/ownership.ts';
@@ -192,17 +192,18 @@ export const checkServerSideApplyConflicts = async (
 ): Promise<readonly Finding[]> => {
   const helm = application.helm(namespace);
   if (!helm?.ok || helmPlan?.isServerSide !== true) return [];
-  const candidates = items.flatMap(({ ref, live, desired }) =>
-    live === null ? [] : [{ ref, live, desired: withNameAndNamespace(desired, ref) }],
-  );
+  const candidates: ApplyCandidate[] = [];
+  for (const { ref, live, desired } of items)
+    if (live !== null) candidates.push({ ref, live, desired: withNameAndNamespace(desired, ref) });
   const isMigrating = wasServerSide !== true || helmPlan.rollbackTo !== undefined;
-  const findings: Finding[] = [];
-  for (const { ref, live, conflicts } of await findServerSideApplyConflicts(
+  const conflictingObjects = await findServerSideApplyConflicts(
     application.cluster,
     helm.value.command,
     namespace,
     candidates,
-  )) {
+  );
+  const findings: Finding[] = [];
+  for (const { ref, live, conflicts } of conflictingObjects) {
     const remainingConflicts = selectRemainingFieldConflicts(live, conflicts, isMigrating);
     if (remainingConflicts.length > 0) findings.push(buildFieldConflictFinding(ref, remainingConflicts));
   }

@@ -51,7 +51,8 @@ const listKindsDefinedByCrds = (objects: readonly KubeObject[]): readonly Served
     .filter(({ kind }) => kind === 'CustomResourceDefinition')
     .flatMap(({ spec }) => {
       const { group, names, scope, versions } = asRecord(spec);
-      const [kind, plural] = [asString(asRecord(names)['kind']) ?? '', asString(asRecord(names)['plural']) ?? ''];
+      const kind = asString(asRecord(names)['kind']) ?? '';
+      const plural = asString(asRecord(names)['plural']) ?? '';
       return asArray(versions).map((version) => ({
         apiVersion: `${group}/${asRecord(version)['name']}`,
         kind,
@@ -134,21 +135,21 @@ export const readLiveObjectsAndDiff = async (
     ...entry,
     answer: await cluster.read(entry.ref, signal),
   }));
-  const items = results.flatMap(({ ref, object, answer }): readonly PlannedObject[] => {
+  const items: PlannedObject[] = [];
+  const problems: PlannedObjectsResult['problems'][number][] = [];
+  for (const { ref, object, answer } of results) {
     const desired = withNameAndNamespace(object, ref);
-    if (answer.kind === 'missing') {
+    if (answer.kind === 'ok') {
+      const live = answer.value;
+      const next = merge(desired, live);
+      items.push({ ref, live, desired, next, request: buildMergePatchRequest(ref, live, next, false) });
+    } else if (answer.kind === 'missing') {
       const next = via === 'apply' ? withLastAppliedAnnotation(desired) : desired;
-      return [{ ref, live: null, desired, next, request: buildCreateObjectRequest(ref, next) }];
+      items.push({ ref, live: null, desired, next, request: buildCreateObjectRequest(ref, next) });
+    } else {
+      problems.push({ ref, answer });
     }
-    if (answer.kind !== 'ok') return [];
-    const next = merge(desired, answer.value);
-    return [
-      { ref, live: answer.value, desired, next, request: buildMergePatchRequest(ref, answer.value, next, false) },
-    ];
-  });
-  const problems = results.flatMap(({ ref, answer }) =>
-    answer.kind === 'ok' || answer.kind === 'missing' ? [] : [{ ref, answer }],
-  );
+  }
   return { items, problems };
 };
 

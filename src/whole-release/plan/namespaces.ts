@@ -18,7 +18,8 @@ export const checkObjectNamespaces = (
   const migrations = desiredRelease.migrations
     .filter(({ origin }) => !isFromChart || origin === 'file')
     .map(({ object }) => object);
-  return [...(isFromChart ? [] : desiredRelease.objects), ...migrations]
+  const checkedObjects = isFromChart ? migrations : [...desiredRelease.objects, ...migrations];
+  return checkedObjects
     .flatMap((object) => locate(object) ?? [])
     .filter((ref) => ref.namespace !== '' && ref.namespace !== namespace)
     .map((ref) =>

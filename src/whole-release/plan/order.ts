@@ -40,12 +40,11 @@ const PREREQUISITE_KINDS = [
 ];
 const AUTOSCALER_KINDS = ['HorizontalPodAutoscaler', 'ScaledObject', 'VerticalPodAutoscaler'];
 
-const getApplyOrderRank = ({ ref }: Pick<ApplicationChange, 'ref'>): number =>
-  PREREQUISITE_KINDS.includes(ref.kind)
-    ? PREREQUISITE_KINDS.indexOf(ref.kind)
-    : ['apps', 'batch'].includes(getApiGroup(ref))
-      ? 101
-      : 100;
+/** Prerequisites are applied first, in their listed order. Workloads and Jobs are applied last. */
+const getApplyOrderRank = ({ ref }: Pick<ApplicationChange, 'ref'>): number => {
+  if (PREREQUISITE_KINDS.includes(ref.kind)) return PREREQUISITE_KINDS.indexOf(ref.kind);
+  return ['apps', 'batch'].includes(getApiGroup(ref)) ? 101 : 100;
+};
 
 const workloadRunsAppImage = ({ main }: OrderingInput, workload: KubeObject): boolean =>
   matchImagesByRepository(

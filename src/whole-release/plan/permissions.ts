@@ -62,9 +62,8 @@ const listNamespacedKinds = async (planning: PlanningContext): Promise<readonly 
   if (!source.ok) return null;
   const objects = [...source.value.objects, ...source.value.migrations.map(({ object }) => object)];
   const locate = await createObjectLocator(planning, objects);
-  return locate.ok
-    ? objects.flatMap((object) => locate.value(object) ?? []).filter(({ namespace }) => namespace !== '')
-    : null;
+  if (!locate.ok) return null;
+  return objects.flatMap((object) => locate.value(object) ?? []).filter(({ namespace }) => namespace !== '');
 };
 
 const listFollowerPermissions = (text: string | null): readonly Permission[] => {
@@ -73,12 +72,12 @@ const listFollowerPermissions = (text: string | null): readonly Permission[] => 
   const namedKinds = FOLLOWER_KINDS.filter(({ kind, plural, short }) =>
     [kind.toLowerCase(), plural, short].some((word) => words.includes(word)),
   );
-  return namedKinds.length > 0 && !/[=(!]/.test(text)
-    ? namedKinds.map((type) => buildKindPermission(type, ['get', 'patch'], 'update `followers`'))
-    : FOLLOWER_KINDS.flatMap((type) => [
-        buildKindPermission(type, ['list'], 'find `followers`'),
-        toConditionalPermission(buildKindPermission(type, ['get', 'patch'], ''), `if a follower is a ${type.kind}`),
-      ]);
+  if (namedKinds.length > 0 && !/[=(!]/.test(text))
+    return namedKinds.map((type) => buildKindPermission(type, ['get', 'patch'], 'update `followers`'));
+  return FOLLOWER_KINDS.flatMap((type) => [
+    buildKindPermission(type, ['list'], 'find `followers`'),
+    toConditionalPermission(buildKindPermission(type, ['get', 'patch'], ''), `if a follower is a ${type.kind}`),
+  ]);
 };
 
 /**
@@ -91,31 +90,41 @@ export const listApplicationPermissions = async (planning: PlanningContext): Pro
   const { followers, prune } = application.spec;
   const helm = application.helm(namespace);
   const waitsForWorkloads = helm?.ok === true && helm.value.command.has('--wait', '--atomic', '--rollback-on-failure');
-  const verbs = [...WRITE_VERBS, ...(waitsForWorkloads ? ['list', 'watch'] : [])];
+  const verbs = [...WRITE_VERBS];
+  if (waitsForWorkloads) verbs.push('list', 'watch');
   const kinds = await listNamespacedKinds(planning);
-  const prunedKinds = prune === null ? [] : [...PRUNED_KINDS, ...(kinds ?? [])];
-  return [
-    ...(helm === null
-      ? []
-      : [buildKindPermission(SECRET, ['get', 'list', 'create', 'update', 'delete'], "keep Helm's history")]),
-    ...(kinds ?? []).flatMap((type) => [
+
+  const permissions: Permission[] = [];
+  if (helm !== null)
+    permissions.push(buildKindPermission(SECRET, ['get', 'list', 'create', 'update', 'delete'], "keep Helm's history"));
+  for (const type of kinds ?? []) {
+    permissions.push(
       buildKindPermission(type, ['get'], 'compare the objects of the application'),
       toConditionalPermission(buildKindPermission(type, verbs, ''), `if a release changes ${type.plural}`),
-      ...(type.kind === JOB.kind
-        ? [buildKindPermission({ ...type, ...POD }, ['list'], 'report failed migrations')]
-        : []),
-    ]),
-    ...(kinds === null && helm !== null ? COMMON_CHART_KINDS : []).map((type) =>
-      toConditionalPermission(buildKindPermission(type, ['get', ...verbs], ''), `if the chart has ${type.plural}`),
-    ),
-    ...prunedKinds.flatMap((type) => [
-      buildKindPermission(type, ['list'], 'find objects to `prune`'),
-      toConditionalPermission(buildKindPermission(type, ['get', 'delete'], ''), `if \`prune\` deletes ${type.plural}`),
-    ]),
-    ...(application.spec.apply.length > 0 ? [ROLLBACK_KEY_PERMISSION] : []),
-    ...(prune !== null || kinds?.some(mayOwnVolumeClaims) ? [LIST_CLAIMS_PERMISSION] : []),
-    ...listFollowerPermissions(followers),
-  ];
+    );
+    if (type.kind === JOB.kind)
+      permissions.push(buildKindPermission({ ...type, ...POD }, ['list'], 'report failed migrations'));
+  }
+  if (kinds === null && helm !== null) {
+    for (const type of COMMON_CHART_KINDS)
+      permissions.push(
+        toConditionalPermission(buildKindPermission(type, ['get', ...verbs], ''), `if the chart has ${type.plural}`),
+      );
+  }
+  if (prune !== null) {
+    for (const type of [...PRUNED_KINDS, ...(kinds ?? [])])
+      permissions.push(
+        buildKindPermission(type, ['list'], 'find objects to `prune`'),
+        toConditionalPermission(
+          buildKindPermission(type, ['get', 'delete'], ''),
+          `if \`prune\` deletes ${type.plural}`,
+        ),
+      );
+  }
+  if (application.spec.apply.length > 0) permissions.push(ROLLBACK_KEY_PERMISSION);
+  if (prune !== null || kinds?.some(mayOwnVolumeClaims)) permissions.push(LIST_CLAIMS_PERMISSION);
+  permissions.push(...listFollowerPermissions(followers));
+  return permissions;
 };
 
 /** Helm stores its history in Secrets. Helm 4 also patches every object, and watches them with `--wait`. */
@@ -127,12 +136,18 @@ const listHelmPermissions = (
   const helm = application.helm(namespace);
   if (!helm?.ok) return [];
   const waitsForWorkloads = helm.value.command.has('--wait', '--atomic', '--rollback-on-failure');
-  const verbs = rendered?.isServerSide ? ['patch', ...(waitsForWorkloads ? ['list', 'watch'] : [])] : [];
-  return [
-    ...refs.map((ref) => buildObjectPermission(ref, verbs)),
-    ...(waitsForWorkloads ? [buildObjectPermission({ ...REPLICA_SET, namespace }, ['list'])] : []),
-    { ...buildObjectPermission({ ...SECRET, namespace }, ['list']), optional: ['get', 'create', 'update', 'delete'] },
-  ];
+  const verbs: string[] = [];
+  if (rendered?.isServerSide) {
+    verbs.push('patch');
+    if (waitsForWorkloads) verbs.push('list', 'watch');
+  }
+  const permissions = refs.map((ref) => buildObjectPermission(ref, verbs));
+  if (waitsForWorkloads) permissions.push(buildObjectPermission({ ...REPLICA_SET, namespace }, ['list']));
+  permissions.push({
+    ...buildObjectPermission({ ...SECRET, namespace }, ['list']),
+    optional: ['get', 'create', 'update', 'delete'],
+  });
+  return permissions;
 };
 
 const buildPlannedObjectPermission = ({ ref, live, request }: PlannedObject): Permission => {

@@ -1,47 +1,23 @@
 // Plans the release of a whole application, without writing anything to the cluster.
-import { createFinding, type Finding, hasErrors } from '../../findings/finding.ts';
+import { createFinding, type Finding } from '../../findings/finding.ts';
 import { isSameConfigMapOrSecret, listConfigNames } from '../../kube/objects/config-names.ts';
-import {
-  createObjectRef,
-  DEPLOYMENT,
-  type KubeObject,
-  type ObjectRef,
-  type Permission,
-  type ResourceKind,
-  toCacheKey,
-} from '../../kube/objects/objects.ts';
-import { mergePermissions } from '../../kube/objects/rbac.ts';
+import { type KubeObject, type Permission, type ResourceKind, toCacheKey } from '../../kube/objects/objects.ts';
 import {
   type ApplicationChange,
   MAX_APPLICATION_CHANGES,
   type PlannedApplication,
   type PlannedMigration,
 } from '../../model/application.ts';
-import { checkRbacPermissions } from '../../preflight/rbac.ts';
-import { asCount, asRecord } from '../../util/shape.ts';
 import { ok, problem } from '../../util/units.ts';
-import { buildCreateObjectRequest } from '../objects/apply.ts';
 import { computePodTemplateDigest, readReleaseRecord } from '../objects/record.ts';
-import { getWorkloadPodSpec, isJobKind, isRollingWorkloadKind, listWorkloadImages } from '../objects/workloads.ts';
-import { hasSameReleaseDigest, type ResultOrFindings, type SourceMigration } from '../source.ts';
-import { checkServerSideApplyConflicts, planHelmDeletions } from './chart.ts';
-import {
-  buildObjectErrorFinding,
-  buildObjectPermission,
-  buildUnknownKindFinding,
-  createObjectLocator,
-  dryRunPlannedObjects,
-  type ObjectLocator,
-  type PlannedObject,
-  readLiveObjectsAndDiff,
-  withNameAndNamespace,
-} from './compare.ts';
-import { buildRollbackIncompleteFinding, loadDesiredRelease } from './desired-release.ts';
-import { checkObjectNamespaces } from './namespaces.ts';
+import { getWorkloadPodSpec, isRollingWorkloadKind, listWorkloadImages } from '../objects/workloads.ts';
+import { hasSameReleaseDigest, type ResultOrFindings } from '../source.ts';
+import { buildPlannedStableRef, type ClusterComparison, compareWithCluster } from './cluster-comparison.ts';
+import type { PlannedObject } from './compare.ts';
+import { loadDesiredRelease } from './desired-release.ts';
 import { orderApplicationChanges } from './order.ts';
-import { listPlanPermissions } from './permissions.ts';
 import type { DesiredRelease, PlanningContext } from './planning.ts';
-import { type Deletions, planPruning } from './prune.ts';
+import { buildRollbackIncompleteFinding } from './rollback.ts';
 
 export interface ApplicationPlan {
   readonly plan: PlannedApplication;
@@ -57,159 +33,6 @@ export interface ApplicationPlan {
   readonly warnings: readonly Finding[];
   readonly permissions: readonly Permission[];
 }
-
-const buildStableDeploymentRef = ({ namespace, spec }: PlanningContext): ObjectRef =>
-  createObjectRef(DEPLOYMENT, namespace, spec.deployment);
-
-const checkReleaseContainsDeployment = (
-  planning: PlanningContext,
-  { via, undoes, rendered }: DesiredRelease,
-  refs: readonly ObjectRef[],
-): readonly Finding[] => {
-  const { name, namespace } = buildStableDeploymentRef(planning);
-  const deployments = refs.filter(({ kind }) => kind === 'Deployment');
-  const shouldContainDeployment = via === 'helm' ? rendered !== undefined : via === 'apply' && undoes === undefined;
-  if (!shouldContainDeployment || deployments.some((ref) => ref.name === name && ref.namespace === namespace))
-    return [];
-  const deploymentNames = deployments.map((ref) =>
-    ref.namespace === namespace ? ref.name : `${ref.name} (namespace ${ref.namespace})`,
-  );
-  const message = `The release has no Deployment ${name} in the namespace ${namespace}. Its Deployments: ${deploymentNames.slice(0, 20).join(', ') || 'none'}`;
-  return [
-    createFinding(
-      'application-deployment-missing',
-      'deployment',
-      message,
-      'Set `deployment` to the one that gets the canary',
-    ),
-  ];
-};
-
-const toPlannedMigration = (
-  { application, namespace, rolloutId }: PlanningContext,
-  { digest }: DesiredRelease,
-  ref: ObjectRef,
-  source: SourceMigration,
-  index: number,
-): PlannedMigration => {
-  const { object, origin, when, replaces, deleteOn } = source;
-  const helm = application.helm(namespace);
-  const ttl = isJobKind(ref) ? asCount(asRecord(object['spec'])['ttlSecondsAfterFinished']) : null;
-  return {
-    ...{ ref, index, when, deleteOn, replaces },
-    // Helm runs a hook for each event of each upgrade, so a hook is tagged with the rollout id. A named Job is tagged
-    // with the release digest, so that it is not repeated once it has completed.
-    mark: origin === 'hook' ? `${rolloutId}-${when}` : digest,
-    ...(ttl !== null && { ttl }),
-    ...(origin === 'hook' && helm?.ok && { isHook: true, timeoutMs: helm.value.command.timeoutMs }),
-  };
-};
-
-/** A migration Job is dry-run under a different name, because an earlier Job with its real name may still exist. */
-const buildMigrationDryRun = (ref: ObjectRef, { object }: SourceMigration): PlannedObject => {
-  const dryRunRef = { ...ref, name: `${ref.name.slice(0, 40).replace(/[-.]+$/, '')}-dry-run` };
-  return {
-    ref,
-    live: null,
-    desired: object,
-    next: object,
-    request: isJobKind(ref) ? buildCreateObjectRequest(dryRunRef, withNameAndNamespace(object, dryRunRef)) : null,
-  };
-};
-
-interface ClusterComparison {
-  readonly items: readonly PlannedObject[];
-  readonly deletions: Deletions;
-  readonly migrations: readonly PlannedMigration[];
-  readonly permissions: readonly Permission[];
-}
-
-const planObjectDeletions = async (
-  planning: PlanningContext,
-  desiredRelease: DesiredRelease,
-  locate: ObjectLocator,
-  releasedRefs: readonly ObjectRef[],
-): Promise<ResultOrFindings<Deletions>> =>
-  desiredRelease.via === 'apply' && desiredRelease.undoes === undefined
-    ? planPruning(planning, releasedRefs)
-    : ok(await planHelmDeletions(planning, desiredRelease, locate));
-
-const compareWithCluster = async (
-  planning: PlanningContext,
-  desiredRelease: DesiredRelease,
-): Promise<ResultOrFindings<ClusterComparison>> => {
-  const { application, namespace, signal, stable } = planning;
-  const releaseObjects = [...desiredRelease.objects, ...desiredRelease.migrations.map(({ object }) => object)];
-  const locate = await createObjectLocator(planning, [...releaseObjects, ...(desiredRelease.installed ?? [])]);
-  if (!locate.ok) return locate;
-  const unknownKindFindings = releaseObjects
-    .filter((object) => locate.value(object) === null)
-    .map(buildUnknownKindFinding);
-  const refs = releaseObjects.flatMap((object) => locate.value(object) ?? []);
-  const findings = [
-    ...unknownKindFindings,
-    ...checkReleaseContainsDeployment(planning, desiredRelease, refs),
-    ...checkObjectNamespaces(planning, desiredRelease, locate.value),
-  ];
-  if (findings.length > 0) return problem(findings);
-  const resolveObjectRef = (object: KubeObject): ObjectRef =>
-    locate.value(object) ?? buildStableDeploymentRef(planning);
-  // If an object is listed twice, the last definition wins.
-  const objectsByKey = new Map(
-    desiredRelease.objects.map((object) => [
-      toCacheKey(resolveObjectRef(object)),
-      { ref: resolveObjectRef(object), object },
-    ]),
-  );
-  const readResult = await readLiveObjectsAndDiff(planning, desiredRelease, [...objectsByKey.values()]);
-  const migrations = desiredRelease.migrations.map((migration, index) =>
-    toPlannedMigration(planning, desiredRelease, resolveObjectRef(migration.object), migration, index),
-  );
-  const deletions = await planObjectDeletions(planning, desiredRelease, locate.value, refs);
-  const permissionsForUnreadable = readResult.problems
-    .filter(({ answer }) => answer.kind === 'forbidden')
-    .map(({ ref }) => buildObjectPermission(ref, ['get', 'create', 'patch']));
-  const neededPermissions = [
-    ...listPlanPermissions(planning, desiredRelease, {
-      items: readResult.items,
-      deleted: deletions.ok ? deletions.value.deleted : [],
-      migrations,
-      refs,
-    }),
-    ...permissionsForUnreadable,
-  ];
-  // A Role cannot grant cluster-scoped kinds, so a missing permission for those is reported by the request that fails.
-  const permissions = mergePermissions(neededPermissions.filter((permission) => permission.namespace !== ''));
-  const rbacFindings = await checkRbacPermissions(application.cluster, permissions, namespace, signal);
-  const readErrors = readResult.problems.filter(
-    ({ ref, answer }) => !hasErrors(rbacFindings) || ref.namespace === '' || answer.kind !== 'forbidden',
-  );
-  const errors = [
-    ...rbacFindings,
-    ...readErrors.map(({ ref, answer }) => buildObjectErrorFinding(planning, ref, answer)),
-    ...(deletions.ok ? [] : deletions.problem),
-  ];
-  if (hasErrors(errors) || !deletions.ok) return problem(errors);
-  const mayBeMissing =
-    stable === null ||
-    readResult.items.some(
-      ({ ref, live }) => live === null && ['Namespace', 'CustomResourceDefinition'].includes(ref.kind),
-    );
-  const jobs = desiredRelease.migrations.map((migration) =>
-    buildMigrationDryRun(resolveObjectRef(migration.object), migration),
-  );
-  const isLenient = desiredRelease.via === 'helm' && desiredRelease.rendered?.isServerSide !== true;
-  const dryRun = await dryRunPlannedObjects(planning, [...readResult.items, ...jobs], { isLenient, mayBeMissing });
-  if (dryRun.findings.length > 0) return problem(dryRun.findings);
-  const conflicts = await checkServerSideApplyConflicts(planning, desiredRelease, readResult.items);
-  if (conflicts.length > 0) return problem(conflicts);
-  return ok({
-    items: dryRun.items.slice(0, readResult.items.length),
-    deletions: deletions.value,
-    migrations,
-    permissions,
-  });
-};
 
 const checkHooksReplacingStableConfig = (
   { stable }: PlanningContext,
@@ -240,12 +63,12 @@ const hasNewPodVersion = (
   desiredRelease: DesiredRelease,
   main: PlannedObject | undefined,
 ): boolean => {
-  if (desiredRelease.undoes === undefined)
-    return main === undefined
-      ? desiredRelease.via === 'followers'
-      : computePodTemplateDigest(main.live) !== computePodTemplateDigest(main.next);
+  if (desiredRelease.undoes === undefined) {
+    if (main === undefined) return desiredRelease.via === 'followers';
+    return computePodTemplateDigest(main.live) !== computePodTemplateDigest(main.next);
+  }
   const isStableDeploymentChange = ({ ref }: Pick<ApplicationChange, 'ref'>): boolean =>
-    toCacheKey(ref) === toCacheKey(buildStableDeploymentRef(planning));
+    toCacheKey(ref) === toCacheKey(buildPlannedStableRef(planning));
   return (
     readReleaseRecord(planning.stable)?.changes.some(
       (change) => isStableDeploymentChange(change) && change.when === 'canary',
@@ -265,7 +88,7 @@ const assembleApplicationPlan = (
   // If the last release ended before its workloads were ready, they are awaited again, even if this release changes
   // nothing.
   const isRetry = record !== null && record.isComplete !== true && spec.command !== 'rollback';
-  const ref = buildStableDeploymentRef(planning);
+  const ref = buildPlannedStableRef(planning);
   const main = comparison.items.find((item) => toCacheKey(item.ref) === toCacheKey(ref));
   const otherItems = comparison.items.filter((item) => item !== main);
   const configReaders = via === 'helm' ? [] : desiredRelease.migrations.map(({ object }) => object);
@@ -283,31 +106,42 @@ const assembleApplicationPlan = (
     .filter((item) => isRetry && item.request === null && isRollingWorkloadKind(item.ref))
     .filter((item) => !ordering.changes.some((change) => change.ref === item.ref && change.when === 'before'))
     .map((item): ApplicationChange => ({ ref: item.ref, action: 'update', when: 'after' }));
-  const withFollowerImages = (change: ApplicationChange): ApplicationChange =>
-    via === 'followers'
-      ? { ...change, images: listWorkloadImages(otherItems.find((item) => item.ref === change.ref)?.next ?? null) }
-      : change;
+  const withFollowerImages = (change: ApplicationChange): ApplicationChange => {
+    if (via !== 'followers') return change;
+    return { ...change, images: listWorkloadImages(otherItems.find((item) => item.ref === change.ref)?.next ?? null) };
+  };
+
   const isFirst = via !== 'followers' && (stable === null || (record?.isFirst === true && record.isComplete !== true));
-  const [hasNewVersion, hasNewConfig] = [
-    hasNewPodVersion(planning, desiredRelease, main),
-    ordering.changes.some(({ when }) => when === 'canary'),
-  ];
+  const hasNewVersion = hasNewPodVersion(planning, desiredRelease, main);
+  const hasNewConfig = ordering.changes.some(({ when }) => when === 'canary');
   const stableChange: ApplicationChange = {
     ref,
     action: stable === null ? 'create' : 'update',
     when: hasNewVersion || hasNewConfig ? 'canary' : 'after',
   };
-  const changes = [
-    ...(stableChange.when === 'canary' || main?.request != null || isFirst ? [stableChange] : []),
-    ...[...ordering.changes, ...retriedChanges].map(withFollowerImages),
-    ...comparison.deletions.deleted.map(
-      (deletedRef): ApplicationChange => ({ ref: deletedRef, action: 'delete', when: 'last' }),
-    ),
-  ];
+  const changes: ApplicationChange[] = [];
+  if (stableChange.when === 'canary' || main?.request != null || isFirst) changes.push(stableChange);
+  for (const change of [...ordering.changes, ...retriedChanges]) changes.push(withFollowerImages(change));
+  for (const deletedRef of comparison.deletions.deleted)
+    changes.push({ ref: deletedRef, action: 'delete', when: 'last' });
+
   const { migrations } = comparison;
   const hasNewJobs =
     !hasSameReleaseDigest(desiredRelease, record?.digest) && migrations.some(({ isHook }) => isHook !== true);
-  const earlierMigrations = spec.command === 'rollback' ? (record?.migrations ?? []) : [];
+  const warnings = [
+    ...(desiredRelease.warnings ?? []),
+    ...comparison.deletions.warnings,
+    ...checkHooksReplacingStableConfig(planning, migrations),
+  ];
+  const earlierMigrations = record?.migrations ?? [];
+  if (spec.command === 'rollback' && earlierMigrations.length > 0)
+    warnings.push(
+      buildRollbackIncompleteFinding(
+        `undo the migration ${earlierMigrations.join(', ')}`,
+        'Check that the earlier version works with the new schema',
+      ),
+    );
+
   return {
     plan: {
       ...{ via, digest, changes, migrations, copies: ordering.copies },
@@ -323,19 +157,7 @@ const assembleApplicationPlan = (
       isRetry ||
       hasNewJobs ||
       changes.some((change) => change !== stableChange || via !== 'followers'),
-    warnings: [
-      ...(desiredRelease.warnings ?? []),
-      ...comparison.deletions.warnings,
-      ...checkHooksReplacingStableConfig(planning, migrations),
-      ...(earlierMigrations.length === 0
-        ? []
-        : [
-            buildRollbackIncompleteFinding(
-              `undo the migration ${earlierMigrations.join(', ')}`,
-              'Check that the earlier version works with the new schema',
-            ),
-          ]),
-    ],
+    warnings,
     permissions: comparison.permissions,
   };
 };

@@ -92,9 +92,12 @@ export const planPruning = async (
   const deleted: ObjectRef[] = [];
   const keptByReason = new Map<string, ObjectRef[]>();
   for (const { type, answer } of lists) {
-    if (answer.kind !== 'ok' && answer.kind !== 'missing')
+    if (answer.kind === 'missing') continue;
+    if (answer.kind !== 'ok') {
       errors.push(toApiErrorFinding(answer, `prune: ${type.plural}`, cluster.server));
-    for (const live of answer.kind === 'ok' ? answer.value : []) {
+      continue;
+    }
+    for (const live of answer.value) {
       const { name, ownerReferences = [] } = live.metadata;
       const isReleased = namespacedRefs.some((ref) => ref.kind === type.kind && ref.name === name);
       if (isReleased || readLastAppliedConfig(live) === null || ownerReferences.length > 0) continue;

@@ -56,7 +56,8 @@ const isTransitivelyOwnedBy = async (
       createApiTimeoutSignal(),
     );
     if (owner.kind === 'missing') continue;
-    const isOwned = owner.kind === 'ok' ? await isTransitivelyOwnedBy(cluster, owner.value, uid, depth + 1) : null;
+    if (owner.kind !== 'ok') return null;
+    const isOwned = await isTransitivelyOwnedBy(cluster, owner.value, uid, depth + 1);
     if (isOwned !== false) return isOwned;
   }
   return false;
@@ -75,8 +76,10 @@ const ownsVolumeClaim = async (cluster: Cluster, { metadata }: KubeObject): Prom
 
 /** Returns a clause that completes "It was not deleted, because …", or null if the object may be deleted. */
 export const findReasonToKeepObject = async (application: Application, live: KubeObject): Promise<string | null> => {
-  if (isJobOrPod(live))
-    return (await readMigrationRunState(application, live)).isRunning ? 'it is still running' : null;
+  if (isJobOrPod(live)) {
+    const { isRunning } = await readMigrationRunState(application, live);
+    return isRunning ? 'it is still running' : null;
+  }
   if (isDataHoldingKind(live)) return 'it may hold data';
   if (hasKeepResourcePolicy(live)) return 'it is marked `helm.sh/resource-policy: keep`';
   const isOwner = deletesClaimsWhenDeleted(live) || (await ownsVolumeClaim(application.cluster, live));
@@ -115,9 +118,13 @@ export const deleteObjectIfSafe = (
     context,
     ref,
     async (live) => {
-      if (live === null || live.metadata.deletionTimestamp !== undefined || !(await shouldDelete(live))) return null;
-      const reason = isOwnCopy ? null : await findReasonToKeepObject(context.application, live);
-      if (reason !== null) return { kind: 'done', note: `${formatObjectName(ref)} was not deleted, because ${reason}` };
+      if (live === null || live.metadata.deletionTimestamp !== undefined) return null;
+      if (!(await shouldDelete(live))) return null;
+      if (!isOwnCopy) {
+        const reason = await findReasonToKeepObject(context.application, live);
+        if (reason !== null)
+          return { kind: 'done', note: `${formatObjectName(ref)} was not deleted, because ${reason}` };
+      }
       return buildJobSafeDeleteRequest(ref, live);
     },
     `${verb} ${formatObjectName(ref)}`,

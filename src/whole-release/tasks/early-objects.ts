@@ -23,13 +23,12 @@ import {
   withoutAnnotationKeys,
 } from '../objects/apply.ts';
 import { getWorkloadPodTemplate } from '../objects/workloads.ts';
-import { formatObjectName, withNameAndNamespace } from '../plan/compare.ts';
-import { describeMissingFiles, findObjectByRef, runWithReleaseObjects } from './release-files.ts';
+import { formatObjectName } from '../plan/compare.ts';
+import { loadReleaseObject } from './release-files.ts';
 import {
   buildTaskKey,
   createApiTimeoutSignal,
-  createTaskFailure,
-  runWithLiveObject,
+  readLiveObject,
   TASK_DONE,
   type Task,
   type TaskContext,
@@ -65,9 +64,8 @@ const writeObjectLikeKubectl = (
   const buildWriteRequest = (live: KubeObject | null): WriteRequest | null => {
     if (live === null) return buildCreateObjectRequest(ref, withLastAppliedAnnotation(annotatedObject));
     const isUnreleased = getObjectAnnotation(readLastAppliedConfig(live), CREATED_BY_ANNOTATION) !== undefined;
-    return action === 'update' && isUnreleased
-      ? buildMergePatchRequest(ref, live, simulateKubectlApply(annotatedObject, live))
-      : null;
+    if (action !== 'update' || !isUnreleased) return null;
+    return buildMergePatchRequest(ref, live, simulateKubectlApply(annotatedObject, live));
   };
   return writeWithConflictRetry(context, ref, buildWriteRequest, logLine);
 };
@@ -83,10 +81,10 @@ const writeObjectLikeHelm = async (
   logLine: string,
 ): Promise<TaskResult> => {
   const { helm } = context.plan;
-  const buildWriteRequest = (live: KubeObject | null): WriteRequest | null =>
-    live === null || action === 'update'
-      ? buildWriteAsHelm(ref, withReleaseOwnership(context, desired), live, helm?.isServerSide === true)
-      : null;
+  const buildWriteRequest = (live: KubeObject | null): WriteRequest | null => {
+    if (live !== null && action !== 'update') return null;
+    return buildWriteAsHelm(ref, withReleaseOwnership(context, desired), live, helm?.isServerSide === true);
+  };
   const writeResult = await writeWithConflictRetry(context, ref, buildWriteRequest, logLine);
   if (writeResult.kind !== 'done') return writeResult;
   const fields = serializeFieldNames(desired);
@@ -94,24 +92,22 @@ const writeObjectLikeHelm = async (
     [CREATED_BY_ANNOTATION]: context.rolloutId,
     ...(fields.length <= MAX_FIELDS_LENGTH && { [WRITTEN_FIELDS_ANNOTATION]: fields }),
   };
-  return writeWithConflictRetry(context, ref, (live) =>
-    live !== null && getObjectAnnotation(live, HELM_RELEASE_NAME_ANNOTATION) === helm?.release
-      ? buildMergePatchRequest(ref, live, withAddedAnnotations(live, annotations))
-      : null,
-  );
+  return writeWithConflictRetry(context, ref, (live) => {
+    if (live === null || getObjectAnnotation(live, HELM_RELEASE_NAME_ANNOTATION) !== helm?.release) return null;
+    return buildMergePatchRequest(ref, live, withAddedAnnotations(live, annotations));
+  });
 };
 
 /** If a rolled-back release left the object behind, the change is an update that adopts it. */
 export const buildCreateBeforeCanaryTask = (context: TaskContext, change: ApplicationChange): Task => {
   const { ref, action } = change;
   const logLine = `${action === 'update' ? 'Adopted' : 'Created'} ${formatObjectName(ref)}`;
-  const write = context.plan.helm === undefined ? writeObjectLikeKubectl : writeObjectLikeHelm;
-  const writeEarlyObject = (): Promise<TaskResult> =>
-    runWithReleaseObjects(context, (objects) => {
-      const desired = findObjectByRef(objects, ref, context.stable.namespace);
-      if (desired === undefined) return createTaskFailure('release-incomplete', describeMissingFiles(context));
-      return write(context, change, withNameAndNamespace(desired, ref), logLine);
-    });
+  const writeEarlyObject = async (): Promise<TaskResult> => {
+    const desired = await loadReleaseObject(context, ref);
+    if (!desired.ok) return desired.problem;
+    if (context.plan.helm === undefined) return writeObjectLikeKubectl(context, change, desired.value, logLine);
+    return writeObjectLikeHelm(context, change, desired.value, logLine);
+  };
   return { key: buildTaskKey('create', ref), run: writeEarlyObject };
 };
 
@@ -166,25 +162,26 @@ export const formatObjectNames = (refs: readonly ObjectRef[]): string => {
  */
 export const buildReportLeftoversTask = (context: TaskContext, changes: readonly ApplicationChange[]): Task => ({
   key: 'report-early-objects',
-  run: () =>
-    runWithLiveObject(context, context.stable, async (stable) => {
-      if (
-        context.rollout !== null &&
-        hashTemplateIgnoringRestarts(getWorkloadPodTemplate(stable)) !== context.rollout.stableTemplate
+  run: async () => {
+    const stable = await readLiveObject(context, context.stable);
+    if (!stable.ok) return stable.problem;
+    if (
+      context.rollout !== null &&
+      hashTemplateIgnoringRestarts(getWorkloadPodTemplate(stable.value)) !== context.rollout.stableTemplate
+    )
+      return TASK_DONE;
+    const results = await mapInBatches(changes, async ({ ref }) => ({
+      ref,
+      answer: await context.application.cluster.read(ref, createApiTimeoutSignal()),
+    }));
+    const remainingRefs = results
+      .filter(
+        ({ answer }) =>
+          answer.kind === 'ok' && getObjectAnnotation(answer.value, CREATED_BY_ANNOTATION) === context.rolloutId,
       )
-        return TASK_DONE;
-      const results = await mapInBatches(changes, async ({ ref }) => ({
-        ref,
-        answer: await context.application.cluster.read(ref, createApiTimeoutSignal()),
-      }));
-      const remainingRefs = results
-        .filter(
-          ({ answer }) =>
-            answer.kind === 'ok' && getObjectAnnotation(answer.value, CREATED_BY_ANNOTATION) === context.rolloutId,
-        )
-        .map(({ ref }) => ref);
-      if (remainingRefs.length === 0) return TASK_DONE;
-      const text = `The new objects of this release stay, and the next release adopts them: ${formatObjectNames(remainingRefs)}. If nothing else uses them, this removes them with their data:`;
-      return { kind: 'done', note: `${text}\n${formatDeleteCommands(remainingRefs.toReversed())}` };
-    }),
+      .map(({ ref }) => ref);
+    if (remainingRefs.length === 0) return TASK_DONE;
+    const text = `The new objects of this release stay, and the next release adopts them: ${formatObjectNames(remainingRefs)}. If nothing else uses them, this removes them with their data:`;
+    return { kind: 'done', note: `${text}\n${formatDeleteCommands(remainingRefs.toReversed())}` };
+  },
 });

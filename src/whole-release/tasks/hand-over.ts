@@ -8,7 +8,7 @@ import type { HelmClient } from '../helm/client.ts';
 import { buildFieldConflictFinding, findServerSideApplyConflicts } from '../helm/conflicts.ts';
 import { buildFieldHandOverPatch, needsManagedFieldsRepair, selectRemainingFieldConflicts } from '../helm/ownership.ts';
 import { formatObjectName, type PlannedObject, withNameAndNamespace } from '../plan/compare.ts';
-import { runWithLiveObjectsExcept } from './keep.ts';
+import { readLiveObjectsExcept } from './keep.ts';
 import { findObjectByRef } from './release-files.ts';
 import {
   buildTaskKey,
@@ -42,28 +42,29 @@ export const resolveFieldConflicts = async (
 ): Promise<TaskResult> => {
   const { application, stable, plan } = context;
   if (plan.helm?.isServerSide !== true) return TASK_DONE;
-  return runWithLiveObjectsExcept(context, objects, [], async (liveObjects) => {
-    const candidates = liveObjects.map(({ ref, live }) => ({
-      ref,
-      live,
-      desired: withNameAndNamespace(findObjectByRef(objects, ref, stable.namespace) ?? live, ref),
-    }));
-    for (const { ref, live, conflicts } of await findServerSideApplyConflicts(
-      application.cluster,
-      helm.command,
-      stable.namespace,
-      candidates,
-    )) {
-      const remainingConflicts = selectRemainingFieldConflicts(live, conflicts, true);
-      if (remainingConflicts.length > 0) {
-        const { message, advice } = buildFieldConflictFinding(ref, remainingConflicts);
-        return createTaskFailure('promote-failed', `${message}. ${advice}`);
-      }
-      const result = await handFieldsOverToHelm(context, ref);
-      if (result.kind !== 'done') return result;
+  const liveObjects = await readLiveObjectsExcept(context, objects, []);
+  if (!liveObjects.ok) return liveObjects.problem;
+  const candidates = liveObjects.value.map(({ ref, live }) => ({
+    ref,
+    live,
+    desired: withNameAndNamespace(findObjectByRef(objects, ref, stable.namespace) ?? live, ref),
+  }));
+  const conflictingObjects = await findServerSideApplyConflicts(
+    application.cluster,
+    helm.command,
+    stable.namespace,
+    candidates,
+  );
+  for (const { ref, live, conflicts } of conflictingObjects) {
+    const remainingConflicts = selectRemainingFieldConflicts(live, conflicts, true);
+    if (remainingConflicts.length > 0) {
+      const { message, advice } = buildFieldConflictFinding(ref, remainingConflicts);
+      return createTaskFailure('promote-failed', `${message}. ${advice}`);
     }
-    return TASK_DONE;
-  });
+    const result = await handFieldsOverToHelm(context, ref);
+    if (result.kind !== 'done') return result;
+  }
+  return TASK_DONE;
 };
 
 /**
@@ -76,10 +77,11 @@ export const repairFieldManagers = async (
   log: (text: string) => void,
 ): Promise<void> => {
   await mapInBatches(items, async ({ ref, live }) => {
-    if (live === null) return;
-    const request = needsManagedFieldsRepair(live) ? buildFieldHandOverPatch(ref, live) : null;
-    const result = request && (await cluster.send(request, { dryRun: false, signal: createApiTimeoutSignal() }));
-    if (result?.kind === 'ok')
+    if (live === null || !needsManagedFieldsRepair(live)) return;
+    const request = buildFieldHandOverPatch(ref, live);
+    if (request === null) return;
+    const result = await cluster.send(request, { dryRun: false, signal: createApiTimeoutSignal() });
+    if (result.kind === 'ok')
       log(`Repaired the field managers that an earlier version left on ${formatObjectName(ref)}`);
   });
 };

@@ -1,11 +1,10 @@
 // Runs the single real `helm upgrade` or `helm rollback` of a release, and handles its result.
 import { withEnvValuesHashed } from '../../kube/objects/env-digests.ts';
 import { isSameImage } from '../../kube/objects/image-name.ts';
-import type { KubeObject, ObjectRef } from '../../kube/objects/objects.ts';
-import { toCacheKey } from '../../kube/objects/objects.ts';
+import { type KubeObject, type ObjectRef, toCacheKey } from '../../kube/objects/objects.ts';
 import type { PlannedApplication } from '../../model/application.ts';
 import { asString, toCanonicalJson } from '../../util/shape.ts';
-import { type Json, ok } from '../../util/units.ts';
+import { type Json, ok, problem } from '../../util/units.ts';
 import { hashTemplateIgnoringRestarts } from '../../workloads/deployment/read/template.ts';
 import type { InstalledRevision } from '../application.ts';
 import type { HelmClient } from '../helm/client.ts';
@@ -23,14 +22,15 @@ import { formatObjectName } from '../plan/compare.ts';
 import { listManifestObjects, type ReleaseSource } from '../source.ts';
 import { findReasonToKeepObject } from './delete.ts';
 import { resolveFieldConflicts } from './hand-over.ts';
-import { type LiveObject, runWithLiveObjectsExcept, runWithTemporaryKeepPolicy } from './keep.ts';
-import { findMatchingHelmClient, runWithReleaseSource } from './release-files.ts';
+import { type LiveObject, readLiveObjectsExcept, runWithTemporaryKeepPolicy } from './keep.ts';
+import { findMatchingHelmClient, loadReleaseSource } from './release-files.ts';
 import {
   createTaskFailure,
-  runWithLiveObject,
+  readLiveObject,
   TASK_DONE,
   type Task,
   type TaskContext,
+  type TaskInput,
   type TaskResult,
   writeWithConflictRetry,
 } from './task.ts';
@@ -55,55 +55,58 @@ const isStableUpdated = (context: TaskContext, stable: KubeObject | null): boole
  * Helm's exit code does not show which version stable runs, so stable is read. `--atomic` may have restored it, or
  * `--wait` may have failed on a worker.
  */
-const classifyHelmFailure = (context: TaskContext, text: string): Promise<TaskResult> =>
-  runWithLiveObject(context, context.stable, (stable) =>
-    context.rollout !== null && isStableUpdated(context, stable)
-      ? { kind: 'done', failure: createTaskFailure('release-incomplete', text).reason }
-      : { ...createTaskFailure('promote-failed', text), undoes: true },
-  );
-
-/**
- * Waits for a Helm process that an earlier run of this rollout started. `use` receives the revision that it created, or
- * null.
- */
-const runWithOwnRevision = (
-  context: TaskContext,
-  helmPlan: HelmPlan,
-  use: (ownRevision: HelmRevision | null, stable: KubeObject | null) => Promise<TaskResult>,
-): Promise<TaskResult> =>
-  runWithLiveObject(context, context.stable, async (stable) => {
-    if (!(Number(getObjectAnnotation(stable, HELM_REVISION_ANNOTATION)) > helmPlan.revision)) return use(null, stable);
-    const releaseRef = { namespace: context.stable.namespace, release: helmPlan.release };
-    const timeoutMs = helmPlan.timeoutMs ?? DEFAULT_HELM_TIMEOUT_MS;
-    const recovery = await recoverOwnPendingRevision(context.application, releaseRef, stable, {
-      timeoutMs,
-      log: context.log,
-    });
-    if (recovery.kind === 'blocked') return createTaskFailure('release-incomplete', recovery.advice);
-    return recovery.kind === 'settled' ? use(recovery.revision, stable) : recovery;
-  });
-
-const runWithHelmHistory = async (
-  helm: HelmClient,
-  use: (history: readonly HelmRevision[]) => Promise<TaskResult>,
-): Promise<TaskResult> => {
-  const history = await helm.history();
-  if (history.ok) return use(history.value);
-  const { rule, message } = history.problem;
-  return rule === 'program-not-installed'
-    ? createTaskFailure('promote-failed', message)
-    : { kind: 'unreachable', why: message };
+const classifyHelmFailure = async (context: TaskContext, text: string): Promise<TaskResult> => {
+  const stable = await readLiveObject(context, context.stable);
+  if (!stable.ok) return stable.problem;
+  if (context.rollout !== null && isStableUpdated(context, stable.value))
+    return { kind: 'done', failure: createTaskFailure('release-incomplete', text).reason };
+  return { ...createTaskFailure('promote-failed', text), undoes: true };
 };
 
-const runWithHelmRevision = async (
+/** True if stable's annotation shows that Helm was started for a revision after the one that the plan was made from. */
+const wasHelmStartedSincePlan = (stable: KubeObject | null, helmPlan: HelmPlan): boolean =>
+  Number(getObjectAnnotation(stable, HELM_REVISION_ANNOTATION)) > helmPlan.revision;
+
+/**
+ * Waits for a Helm process that an earlier run of this rollout started. `ownRevision` is the revision that it created,
+ * or null.
+ */
+const waitForEarlierHelmRun = async (
+  context: TaskContext,
+  helmPlan: HelmPlan,
+): Promise<TaskInput<{ readonly ownRevision: HelmRevision | null; readonly stable: KubeObject | null }>> => {
+  const liveStable = await readLiveObject(context, context.stable);
+  if (!liveStable.ok) return liveStable;
+  const stable = liveStable.value;
+  if (!wasHelmStartedSincePlan(stable, helmPlan)) return ok({ ownRevision: null, stable });
+
+  const releaseRef = { namespace: context.stable.namespace, release: helmPlan.release };
+  const options = { timeoutMs: helmPlan.timeoutMs ?? DEFAULT_HELM_TIMEOUT_MS, log: context.log };
+  const recovery = await recoverOwnPendingRevision(context.application, releaseRef, stable, options);
+  if (recovery.kind === 'blocked') return problem(createTaskFailure('release-incomplete', recovery.advice));
+  if (recovery.kind !== 'settled') return problem(recovery);
+  return ok({ ownRevision: recovery.revision, stable });
+};
+
+const loadHelmHistory = async (helm: HelmClient): Promise<TaskInput<readonly HelmRevision[]>> => {
+  const history = await helm.history();
+  if (history.ok) return history;
+  const { rule, message } = history.problem;
+  if (rule === 'program-not-installed') return problem(createTaskFailure('promote-failed', message));
+  return problem({ kind: 'unreachable', why: message });
+};
+
+type RevisionContent = Pick<InstalledRevision, 'objects' | 'rollbackHooks'>;
+
+/** Loads the objects and rollback hooks of a Helm revision. Without a revision number, both lists are empty. */
+const loadRevisionContent = async (
   context: TaskContext,
   helm: HelmClient,
   number: number | undefined,
-  use: (revision: Pick<InstalledRevision, 'objects' | 'rollbackHooks'>) => Promise<TaskResult>,
-): Promise<TaskResult> => {
-  if (number === undefined) return use({ objects: [], rollbackHooks: [] });
+): Promise<TaskInput<RevisionContent>> => {
+  if (number === undefined) return ok({ objects: [], rollbackHooks: [] });
   const revision = await context.application.revision(helm, number);
-  return revision.ok ? use(revision.value) : { kind: 'unreachable', why: revision.problem[0]?.message ?? '' };
+  return revision.ok ? revision : problem({ kind: 'unreachable', why: revision.problem[0]?.message ?? '' });
 };
 
 /**
@@ -158,13 +161,19 @@ const runHelmRollbackWithRetry = async (
   context: TaskContext,
   helm: HelmClient,
   { latest, target }: HelmRollbackOptions,
-  { hooks, restored }: { readonly hooks: readonly LiveObject[]; readonly restored: readonly LiveObject[] },
+  currentContent: RevisionContent,
+  targetContent: RevisionContent,
 ): Promise<TaskResult> => {
-  const note = await explainSkippedHooks(context, hooks);
+  const hooks = await readLiveObjectsExcept(context, targetContent.rollbackHooks, []);
+  if (!hooks.ok) return hooks.problem;
+  const restoredObjects = await readLiveObjectsExcept(context, targetContent.objects, currentContent.objects);
+  if (!restoredObjects.ok) return restoredObjects.problem;
+
+  const note = await explainSkippedHooks(context, hooks.value);
   const logLine = `Running helm rollback ${helm.command.release} ${target}`;
   const invokeHelmRollback = (): AsyncHelmResult<null> => helm.rollback(target, note === null);
   let result = await annotateStableAndRunHelm(context, latest + 1, logLine, invokeHelmRollback);
-  if (result.kind === 'failed' && restored.length > 0)
+  if (result.kind === 'failed' && restoredObjects.value.length > 0)
     result = await annotateStableAndRunHelm(context, latest + 2, `${logLine} again`, invokeHelmRollback);
   return result.kind === 'done' && note !== null ? { kind: 'done', note } : result;
 };
@@ -173,30 +182,27 @@ const runHelmRollbackWithRetry = async (
  * Every `helm rollback` that the action runs goes through this function, which protects objects that may hold data from
  * deletion.
  */
-const rollBackHelmRelease = (
+const rollBackHelmRelease = async (
   context: TaskContext,
   helm: HelmClient,
   rollback: HelmRollbackOptions,
-): Promise<TaskResult> =>
-  runWithHelmRevision(context, helm, rollback.latest, (current) =>
-    runWithHelmRevision(context, helm, rollback.target, (target) =>
-      runWithLiveObjectsExcept(context, current.objects, target.objects, (droppedObjects) => {
-        const retainedObjects = selectObjectsToRetain(droppedObjects.map(({ live }) => live));
-        const keptRefs = droppedObjects
-          .filter(({ ref, live }) => retainedObjects.includes(live) || rollback.isKept(ref))
-          .map(({ ref }) => ref);
-        for (const ref of keptRefs)
-          context.log(`Keeping ${formatObjectName(ref)}, which \`helm rollback\` would delete`);
-        return runWithTemporaryKeepPolicy(context, keptRefs, () =>
-          runWithLiveObjectsExcept(context, target.rollbackHooks, [], (hooks) =>
-            runWithLiveObjectsExcept(context, target.objects, current.objects, (restored) =>
-              runHelmRollbackWithRetry(context, helm, rollback, { hooks, restored }),
-            ),
-          ),
-        );
-      }),
-    ),
+): Promise<TaskResult> => {
+  const current = await loadRevisionContent(context, helm, rollback.latest);
+  if (!current.ok) return current.problem;
+  const target = await loadRevisionContent(context, helm, rollback.target);
+  if (!target.ok) return target.problem;
+  const droppedObjects = await readLiveObjectsExcept(context, current.value.objects, target.value.objects);
+  if (!droppedObjects.ok) return droppedObjects.problem;
+
+  const retainedObjects = selectObjectsToRetain(droppedObjects.value.map(({ live }) => live));
+  const keptRefs = droppedObjects.value
+    .filter(({ ref, live }) => retainedObjects.includes(live) || rollback.isKept(ref))
+    .map(({ ref }) => ref);
+  for (const ref of keptRefs) context.log(`Keeping ${formatObjectName(ref)}, which \`helm rollback\` would delete`);
+  return runWithTemporaryKeepPolicy(context, keptRefs, () =>
+    runHelmRollbackWithRetry(context, helm, rollback, current.value, target.value),
   );
+};
 
 /** Returns null if Helm's own rendering already has the values that the chart generated during planning. */
 const renderWithGeneratedValues = async (
@@ -207,77 +213,79 @@ const renderWithGeneratedValues = async (
   if (chart === undefined || context.plan.helm?.hasGenerated !== true) return ok(null);
   const renderResult = await helm.render(chart.isInstall);
   if (!renderResult.ok) return renderResult;
-  const release =
-    renderResult.value &&
-    (await withGeneratedDocuments(context.application.tools, renderResult.value, chart.generated));
-  if (release === null || release === renderResult.value) return ok(null);
+  if (renderResult.value === null) return ok(null);
+  const release = await withGeneratedDocuments(context.application.tools, renderResult.value, chart.generated);
+  if (release === renderResult.value) return ok(null);
   return ok({
     manifest: release.manifest,
     hookManifests: release.hooks.map(({ manifest }) => asString(manifest) ?? ''),
   });
 };
 
-const upgradeHelmRelease = (
+const upgradeHelmRelease = async (
   context: TaskContext,
   helm: HelmClient,
   history: readonly HelmRevision[],
-): Promise<TaskResult> =>
-  runWithReleaseSource(context, async (source) => {
-    const runsHooks = context.plan.helm?.guardsHooks !== true && !context.plan.migrations.some(({ isHook }) => isHook);
-    const objects = listManifestObjects(source);
-    const conflictResult = await resolveFieldConflicts(context, helm, objects);
-    if (conflictResult.kind !== 'done') return conflictResult;
+): Promise<TaskResult> => {
+  const source = await loadReleaseSource(context);
+  if (!source.ok) return source.problem;
+  const objects = listManifestObjects(source.value);
+  const conflictResult = await resolveFieldConflicts(context, helm, objects);
+  if (conflictResult.kind !== 'done') return conflictResult;
 
-    const logLine = `Running helm upgrade ${helm.command.release}${runsHooks ? '' : ' with --no-hooks'}`;
-    const invokeHelmUpgrade = (): Promise<TaskResult> =>
-      annotateStableAndRunHelm(context, (history.at(-1)?.number ?? 0) + 1, logLine, async () => {
-        const rendering = await renderWithGeneratedValues(context, helm, source);
-        return rendering.ok ? helm.upgrade(runsHooks, rendering.value) : rendering;
-      });
-    if (!helm.command.has(...ROLLBACK_ON_FAILURE_FLAGS)) return invokeHelmUpgrade();
-    // Helm's automatic rollback would delete the objects that this upgrade adopts, along with any data that the canary
-    // wrote to them.
-    const lastLive = history.findLast(({ wasLive }) => wasLive);
-    return runWithHelmRevision(context, helm, lastLive?.number, (installed) =>
-      runWithLiveObjectsExcept(context, objects, installed.objects, (adoptedObjects) =>
-        runWithTemporaryKeepPolicy(
-          context,
-          adoptedObjects.map(({ ref }) => ref),
-          invokeHelmUpgrade,
-        ),
-      ),
-    );
-  });
+  const runsHooks = context.plan.helm?.guardsHooks !== true && !context.plan.migrations.some(({ isHook }) => isHook);
+  const logLine = `Running helm upgrade ${helm.command.release}${runsHooks ? '' : ' with --no-hooks'}`;
+  const invokeHelmUpgrade = (): Promise<TaskResult> =>
+    annotateStableAndRunHelm(context, (history.at(-1)?.number ?? 0) + 1, logLine, async () => {
+      const rendering = await renderWithGeneratedValues(context, helm, source.value);
+      return rendering.ok ? helm.upgrade(runsHooks, rendering.value) : rendering;
+    });
+  if (!helm.command.has(...ROLLBACK_ON_FAILURE_FLAGS)) return invokeHelmUpgrade();
+
+  // Helm's automatic rollback would delete the objects that this upgrade adopts, along with any data that the canary
+  // wrote to them.
+  const lastLive = history.findLast(({ wasLive }) => wasLive);
+  const installed = await loadRevisionContent(context, helm, lastLive?.number);
+  if (!installed.ok) return installed.problem;
+  const adoptedObjects = await readLiveObjectsExcept(context, objects, installed.value.objects);
+  if (!adoptedObjects.ok) return adoptedObjects.problem;
+  const adoptedRefs = adoptedObjects.value.map(({ ref }) => ref);
+  return runWithTemporaryKeepPolicy(context, adoptedRefs, invokeHelmUpgrade);
+};
+
+/** Runs the planned `helm upgrade` or `helm rollback`, unless an earlier run of this rollout has completed it. */
+const deployPlannedRevision = async (context: TaskContext, helmPlan: HelmPlan): Promise<TaskResult> => {
+  const { rollbackTo, release } = helmPlan;
+  const isTargetRevisionDeployed = (revision: HelmRevision | null): boolean =>
+    revision?.status === 'deployed' && revision.restores === (rollbackTo ?? null);
+  const earlierRun = await waitForEarlierHelmRun(context, helmPlan);
+  if (!earlierRun.ok) return earlierRun.problem;
+  const { ownRevision, stable } = earlierRun.value;
+  if (isTargetRevisionDeployed(ownRevision)) return TASK_DONE;
+
+  const helm = findMatchingHelmClient(context);
+  if (helm === null) {
+    const text = `The run ended before Helm had finished, and this job has no \`helm\` input for ${release}. Run the workflow again`;
+    return createTaskFailure('promote-failed', text);
+  }
+  const history = await loadHelmHistory(helm);
+  if (!history.ok) return history.problem;
+  const latest = history.value.at(-1);
+  // The history is checked too, because `waitForEarlierHelmRun` cannot read revisions stored by Helm's SQL driver.
+  if (
+    latest !== undefined &&
+    latest.number > helmPlan.revision &&
+    isRevisionStartedByThisAction(stable, latest) &&
+    isTargetRevisionDeployed(latest)
+  )
+    return TASK_DONE;
+
+  if (rollbackTo === undefined) return upgradeHelmRelease(context, helm, history.value);
+  return rollBackHelmRelease(context, helm, { latest: latest?.number ?? 0, target: rollbackTo, isKept: () => false });
+};
 
 const promoteWithHelm = async (context: TaskContext, helmPlan: HelmPlan): Promise<TaskResult> => {
-  const { rollbackTo, release } = helmPlan;
-  const isTargetRevisionDeployed = (revision: HelmRevision | null | undefined): boolean =>
-    revision?.status === 'deployed' && revision.restores === (rollbackTo ?? null);
-  const result = await runWithOwnRevision(context, helmPlan, async (ownRevision, stable) => {
-    if (isTargetRevisionDeployed(ownRevision)) return TASK_DONE;
-    const helm = findMatchingHelmClient(context);
-    if (helm === null) {
-      const text = `The run ended before Helm had finished, and this job has no \`helm\` input for ${release}. Run the workflow again`;
-      return createTaskFailure('promote-failed', text);
-    }
-    return runWithHelmHistory(helm, async (history) => {
-      const latest = history.at(-1);
-      // The history is checked too, because `runWithOwnRevision` cannot read revisions stored by Helm's SQL driver.
-      if (
-        latest !== undefined &&
-        latest.number > helmPlan.revision &&
-        isRevisionStartedByThisAction(stable, latest) &&
-        isTargetRevisionDeployed(latest)
-      )
-        return TASK_DONE;
-      if (rollbackTo === undefined) return upgradeHelmRelease(context, helm, history);
-      return rollBackHelmRelease(context, helm, {
-        latest: latest?.number ?? 0,
-        target: rollbackTo,
-        isKept: () => false,
-      });
-    });
-  });
+  const result = await deployPlannedRevision(context, helmPlan);
   return result.kind === 'failed' ? classifyHelmFailure(context, result.reason.text) : result;
 };
 
@@ -285,69 +293,62 @@ const promoteWithHelm = async (context: TaskContext, helmPlan: HelmPlan): Promis
  * Random values and timestamps differ between renderings, so the rollout continues with the pod template that Helm
  * actually wrote.
  */
-const adoptHelmPodTemplate = (context: TaskContext): Promise<TaskResult> =>
-  runWithLiveObject(context, context.stable, (stable) => {
-    if (stable === null || !stableRunsAnalysedImages(context, stable))
-      return createTaskFailure(
-        'stable-not-updated',
-        'After the Helm upgrade, stable does not run the images that were analysed',
-      );
-    const template = getWorkloadPodTemplate(
-      context.plan.restartsStable
-        ? withPodTemplateAnnotation(stable, CONFIG_VERSION_ANNOTATION, context.rolloutId)
-        : stable,
+const adoptHelmPodTemplate = async (context: TaskContext): Promise<TaskResult> => {
+  const liveStable = await readLiveObject(context, context.stable);
+  if (!liveStable.ok) return liveStable.problem;
+  const stable = liveStable.value;
+  if (stable === null || !stableRunsAnalysedImages(context, stable))
+    return createTaskFailure(
+      'stable-not-updated',
+      'After the Helm upgrade, stable does not run the images that were analysed',
     );
-    const analysedTemplate = getWorkloadPodTemplate({
-      ...stable,
-      spec: { template: context.rollout?.target.template },
-    });
-    const note = "Helm rendered stable's pod spec differently from the canary's, probably from `lookup` or the time";
-    return {
-      kind: 'done',
-      template: template as Json,
-      ...(toCanonicalJson(withEnvValuesHashed(template)['spec']) !==
-        toCanonicalJson(withEnvValuesHashed(analysedTemplate)['spec']) && {
-        note,
-      }),
-    };
-  });
 
-export const listHelmUpgradeTasks = (context: TaskContext, helmPlan: HelmPlan): readonly Task[] => [
-  { key: 'helm', isSavedFirst: true, run: () => promoteWithHelm(context, helmPlan) },
-  ...(context.rollout === null ? [] : [{ key: 'adopt', run: () => adoptHelmPodTemplate(context) }]),
-];
+  const template = getWorkloadPodTemplate(
+    context.plan.restartsStable
+      ? withPodTemplateAnnotation(stable, CONFIG_VERSION_ANNOTATION, context.rolloutId)
+      : stable,
+  );
+  const analysedTemplate = getWorkloadPodTemplate({ ...stable, spec: { template: context.rollout?.target.template } });
+  const isSamePodSpec =
+    toCanonicalJson(withEnvValuesHashed(template)['spec']) ===
+    toCanonicalJson(withEnvValuesHashed(analysedTemplate)['spec']);
+  if (isSamePodSpec) return { kind: 'done', template: template as Json };
+  const note = "Helm rendered stable's pod spec differently from the canary's, probably from `lookup` or the time";
+  return { kind: 'done', template: template as Json, note };
+};
 
-const revertHelmUpgrade = (context: TaskContext, helmPlan: HelmPlan): Promise<TaskResult> =>
-  runWithOwnRevision(context, helmPlan, async (_own, stable) => {
-    if (!(Number(getObjectAnnotation(stable, HELM_REVISION_ANNOTATION)) > helmPlan.revision)) return TASK_DONE;
-    const helm = findMatchingHelmClient(context);
-    if (helm === null)
-      return createTaskFailure(
-        'promote-failed',
-        'Helm may have applied a part of the release, and this job has no `helm` input to roll it back',
-      );
-    return runWithHelmHistory(helm, async (history) => {
-      const latest = history.at(-1);
-      const target = history.findLast(({ number, wasLive }) => number <= helmPlan.revision && wasLive);
-      if (latest === undefined || target === undefined || latest.number <= helmPlan.revision) return TASK_DONE;
-      if (
-        !isRevisionStartedByThisAction(stable, latest) ||
-        (latest.status === 'deployed' && latest.restores === target.number)
-      )
-        return TASK_DONE;
-      // Only objects that the upgrade itself created may be deleted, such as a new worker of the failed version.
-      const createdChanges = context.plan.changes.filter(
-        ({ action, when }) => action === 'create' && when !== 'before',
-      );
-      const shouldKeepObject = (ref: ObjectRef): boolean =>
-        !createdChanges.some((change) => toCacheKey(change.ref) === toCacheKey(ref));
-      return rollBackHelmRelease(context, helm, {
-        latest: latest.number,
-        target: target.number,
-        isKept: shouldKeepObject,
-      });
-    });
-  });
+export const listHelmUpgradeTasks = (context: TaskContext, helmPlan: HelmPlan): readonly Task[] => {
+  const tasks: Task[] = [{ key: 'helm', isSavedFirst: true, run: () => promoteWithHelm(context, helmPlan) }];
+  if (context.rollout !== null) tasks.push({ key: 'adopt', run: () => adoptHelmPodTemplate(context) });
+  return tasks;
+};
+
+const revertHelmUpgrade = async (context: TaskContext, helmPlan: HelmPlan): Promise<TaskResult> => {
+  const earlierRun = await waitForEarlierHelmRun(context, helmPlan);
+  if (!earlierRun.ok) return earlierRun.problem;
+  const { stable } = earlierRun.value;
+  if (!wasHelmStartedSincePlan(stable, helmPlan)) return TASK_DONE;
+
+  const helm = findMatchingHelmClient(context);
+  if (helm === null)
+    return createTaskFailure(
+      'promote-failed',
+      'Helm may have applied a part of the release, and this job has no `helm` input to roll it back',
+    );
+  const history = await loadHelmHistory(helm);
+  if (!history.ok) return history.problem;
+  const latest = history.value.at(-1);
+  const target = history.value.findLast(({ number, wasLive }) => number <= helmPlan.revision && wasLive);
+  if (latest === undefined || target === undefined || latest.number <= helmPlan.revision) return TASK_DONE;
+  if (!isRevisionStartedByThisAction(stable, latest)) return TASK_DONE;
+  if (latest.status === 'deployed' && latest.restores === target.number) return TASK_DONE;
+
+  // Only objects that the upgrade itself created may be deleted, such as a new worker of the failed version.
+  const createdChanges = context.plan.changes.filter(({ action, when }) => action === 'create' && when !== 'before');
+  const shouldKeepObject = (ref: ObjectRef): boolean =>
+    !createdChanges.some((change) => toCacheKey(change.ref) === toCacheKey(ref));
+  return rollBackHelmRelease(context, helm, { latest: latest.number, target: target.number, isKept: shouldKeepObject });
+};
 
 /**
  * Rolls back this rollout's Helm upgrade, unless Helm has already done so. A failure becomes a note, so that stable is

@@ -3,6 +3,7 @@
 import { ANNOTATION_PREFIX } from '../../kube/objects/fencing-tokens.ts';
 import type { KubeObject, ObjectRef, WriteRequest } from '../../kube/objects/objects.ts';
 import { mapInBatches } from '../../util/batches.ts';
+import { ok, problem } from '../../util/units.ts';
 import {
   buildMergePatchRequest,
   getObjectAnnotation,
@@ -16,6 +17,7 @@ import {
   createApiTimeoutSignal,
   type Task,
   type TaskContext,
+  type TaskInput,
   type TaskResult,
   toTaskErrorResult,
   writeWithConflictRetry,
@@ -29,15 +31,12 @@ export interface LiveObject {
   readonly live: KubeObject;
 }
 
-/**
- * Reads the live version of each object that exists and is not in `excludedObjects`, and passes the result to `use`.
- */
-export const runWithLiveObjectsExcept = async (
+/** Reads the live version of each object that exists and is not in `excludedObjects`. */
+export const readLiveObjectsExcept = async (
   context: TaskContext,
   objects: readonly KubeObject[],
   excludedObjects: readonly KubeObject[],
-  use: (liveObjects: readonly LiveObject[]) => Promise<TaskResult>,
-): Promise<TaskResult> => {
+): Promise<TaskInput<readonly LiveObject[]>> => {
   const { application, stable, rolloutId } = context;
   const selectedObjects = objects.filter(
     (object) => !excludedObjects.some((other) => isSameKubeObject(stable.namespace, object, other)),
@@ -46,7 +45,7 @@ export const runWithLiveObjectsExcept = async (
     { application, namespace: stable.namespace, rolloutId, signal: createApiTimeoutSignal() },
     selectedObjects,
   );
-  if (!locate.ok) return { kind: 'unreachable', why: locate.problem[0]?.message ?? 'API discovery failed' };
+  if (!locate.ok) return problem({ kind: 'unreachable', why: locate.problem[0]?.message ?? 'API discovery failed' });
   const refs = selectedObjects.flatMap((object) => locate.value(object) ?? []);
   const results = await mapInBatches(refs, async (ref) => ({
     ref,
@@ -55,28 +54,22 @@ export const runWithLiveObjectsExcept = async (
   const liveObjects: LiveObject[] = [];
   for (const { ref, answer } of results) {
     if (answer.kind === 'ok') liveObjects.push({ ref, live: answer.value });
-    else if (answer.kind !== 'missing') return toTaskErrorResult(context, ref, answer);
+    else if (answer.kind !== 'missing') return problem(toTaskErrorResult(context, ref, answer));
   }
-  return use(liveObjects);
+  return ok(liveObjects);
 };
 
-const buildAddKeepPolicyRequest = (ref: ObjectRef, live: KubeObject | null): WriteRequest | null =>
-  live === null || getObjectAnnotation(live, HELM_RESOURCE_POLICY_ANNOTATION) === 'keep'
-    ? null
-    : buildMergePatchRequest(
-        ref,
-        live,
-        withAddedAnnotations(live, { [HELM_RESOURCE_POLICY_ANNOTATION]: 'keep', [TEMPORARY_KEEP_ANNOTATION]: 'true' }),
-      );
+const buildAddKeepPolicyRequest = (ref: ObjectRef, live: KubeObject | null): WriteRequest | null => {
+  if (live === null || getObjectAnnotation(live, HELM_RESOURCE_POLICY_ANNOTATION) === 'keep') return null;
+  const annotations = { [HELM_RESOURCE_POLICY_ANNOTATION]: 'keep', [TEMPORARY_KEEP_ANNOTATION]: 'true' };
+  return buildMergePatchRequest(ref, live, withAddedAnnotations(live, annotations));
+};
 
-const buildRemoveKeepPolicyRequest = (ref: ObjectRef, live: KubeObject | null): WriteRequest | null =>
-  live === null || getObjectAnnotation(live, TEMPORARY_KEEP_ANNOTATION) === undefined
-    ? null
-    : buildMergePatchRequest(
-        ref,
-        live,
-        withoutAnnotationKeys(live, [HELM_RESOURCE_POLICY_ANNOTATION, TEMPORARY_KEEP_ANNOTATION]),
-      );
+const buildRemoveKeepPolicyRequest = (ref: ObjectRef, live: KubeObject | null): WriteRequest | null => {
+  if (live === null || getObjectAnnotation(live, TEMPORARY_KEEP_ANNOTATION) === undefined) return null;
+  const next = withoutAnnotationKeys(live, [HELM_RESOURCE_POLICY_ANNOTATION, TEMPORARY_KEEP_ANNOTATION]);
+  return buildMergePatchRequest(ref, live, next);
+};
 
 /**
  * Helm is run only if every object got the `keep` policy. If removing the policy fails afterwards, the clean-up step
@@ -90,7 +83,8 @@ export const runWithTemporaryKeepPolicy = async (
   const annotateResults = await mapInBatches(refs, (ref) =>
     writeWithConflictRetry(context, ref, (live) => buildAddKeepPolicyRequest(ref, live)),
   );
-  const result = annotateResults.find(({ kind }) => kind !== 'done') ?? (await run());
+  let result = annotateResults.find(({ kind }) => kind !== 'done');
+  if (result === undefined) result = await run();
   await mapInBatches(refs, (ref) =>
     writeWithConflictRetry(context, ref, (live) => buildRemoveKeepPolicyRequest(ref, live)),
   );

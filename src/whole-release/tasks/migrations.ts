@@ -21,12 +21,12 @@ import type { SourceMigration } from '../source.ts';
 import { deleteObjectIfSafe, findReasonToKeepObject } from './delete.ts';
 import { withReleaseOwnership } from './early-objects.ts';
 import { isJobOrPod, type RunState, readMigrationRunState } from './job-state.ts';
-import { type LiveObject, runWithLiveObjectsExcept } from './keep.ts';
-import { runWithReleaseSource } from './release-files.ts';
+import { readLiveObjectsExcept } from './keep.ts';
+import { loadReleaseSource } from './release-files.ts';
 import {
   buildTaskKey,
   createTaskFailure,
-  runWithLiveObject,
+  readLiveObject,
   TASK_DONE,
   type Task,
   type TaskContext,
@@ -70,9 +70,8 @@ const buildMigrationManifest = (
     context.plan.via === 'helm'
       ? getWorkloadPodSpec(job)
       : withReferencesToConfigCopies(getWorkloadPodSpec(job), context.plan.copies);
-  return toCanonicalJson(podSpec) === toCanonicalJson(getWorkloadPodSpec(job))
-    ? job
-    : withAddedAnnotations(withWorkloadPodSpec(job, podSpec), { [READS_COPIES_ANNOTATION]: 'true' });
+  if (toCanonicalJson(podSpec) === toCanonicalJson(getWorkloadPodSpec(job))) return job;
+  return withAddedAnnotations(withWorkloadPodSpec(job, podSpec), { [READS_COPIES_ANNOTATION]: 'true' });
 };
 
 /**
@@ -131,117 +130,126 @@ const checkExistingMigrationRun = async (
   );
 };
 
-const startMigration = (context: TaskContext, migration: PlannedMigration, elapsedMs: Ms): Promise<TaskResult> => {
+const startMigration = async (
+  context: TaskContext,
+  migration: PlannedMigration,
+  elapsedMs: Ms,
+): Promise<TaskResult> => {
   const { ref, index, replaces } = migration;
   const name = formatObjectName(ref);
   const waitForEarlierDeletion = (): TaskResult =>
     waitOrTimeOut(migration.timeoutMs ?? context.readyMs, elapsedMs, `the deletion of the earlier ${name}`);
-  const runWithMigrationManifest = (use: (manifest: KubeObject) => Promise<TaskResult>): Promise<TaskResult> =>
-    runWithReleaseSource(context, ({ migrations }) => {
-      const source = migrations[index];
-      if (source === undefined) return createTaskFailure('release-incomplete', `The release no longer has ${name}`);
-      return use(buildMigrationManifest(context, migration, source));
-    });
-  const createMigrationObject = (manifest: KubeObject): Promise<TaskResult> =>
-    writeWithConflictRetry(
-      context,
-      ref,
-      (live) =>
-        live === null ? buildMigrationWriteRequest(context, migration, manifest, null) : waitForEarlierDeletion(),
-      `${isJobOrPod(ref) ? 'Running' : 'Creating'} ${name}`,
-    );
 
-  return runWithLiveObject(context, ref, async (earlierObject) => {
-    if (earlierObject === null) return runWithMigrationManifest(createMigrationObject);
+  // An earlier object with the migration's name may have to be waited for, or kept.
+  const earlier = await readLiveObject(context, ref);
+  if (!earlier.ok) return earlier.problem;
+  const earlierObject = earlier.value;
+  let reasonToKeep: string | null = null;
+  if (earlierObject !== null) {
     if (earlierObject.metadata.deletionTimestamp !== undefined) return waitForEarlierDeletion();
     if (isJobOrPod(ref)) {
       const result = await checkExistingMigrationRun(context, migration, earlierObject, elapsedMs);
       if (result !== null) return result;
     } else {
       if (!replaces || belongsToMigration(earlierObject, migration)) return TASK_DONE;
-      const reason = await findReasonToKeepObject(context.application, earlierObject);
+      reasonToKeep = await findReasonToKeepObject(context.application, earlierObject);
       // An existing volume or claim is left unchanged, because nearly all of its spec is immutable.
-      if (reason !== null && ref.kind.startsWith('PersistentVolume')) return TASK_DONE;
-      if (reason !== null) {
-        const logLine = `Updated the hook ${name} instead of replacing it, because ${reason}`;
-        return runWithMigrationManifest((manifest) =>
-          writeWithConflictRetry(
-            context,
-            ref,
-            (live) => buildMigrationWriteRequest(context, migration, manifest, live),
-            logLine,
-          ),
-        );
-      }
+      if (reasonToKeep !== null && ref.kind.startsWith('PersistentVolume')) return TASK_DONE;
     }
-    return runWithMigrationManifest(async (manifest) => {
-      const isEarlierObject = (live: KubeObject): boolean => live.metadata.uid === earlierObject.metadata.uid;
-      const deleteResult = await deleteObjectIfSafe(context, {
-        ref,
-        shouldDelete: isEarlierObject,
-        verb: 'Deleted the earlier',
-      });
-      return deleteResult.kind === 'done' ? createMigrationObject(manifest) : deleteResult;
+  }
+
+  // The manifest is loaded first, so that nothing is deleted that this job cannot create again.
+  const source = await loadReleaseSource(context);
+  if (!source.ok) return source.problem;
+  const sourceMigration = source.value.migrations[index];
+  if (sourceMigration === undefined)
+    return createTaskFailure('release-incomplete', `The release no longer has ${name}`);
+  const manifest = buildMigrationManifest(context, migration, sourceMigration);
+
+  if (reasonToKeep !== null)
+    return writeWithConflictRetry(
+      context,
+      ref,
+      (live) => buildMigrationWriteRequest(context, migration, manifest, live),
+      `Updated the hook ${name} instead of replacing it, because ${reasonToKeep}`,
+    );
+  if (earlierObject !== null) {
+    const isEarlierObject = (live: KubeObject): boolean => live.metadata.uid === earlierObject.metadata.uid;
+    const deleteResult = await deleteObjectIfSafe(context, {
+      ref,
+      shouldDelete: isEarlierObject,
+      verb: 'Deleted the earlier',
     });
-  });
+    if (deleteResult.kind !== 'done') return deleteResult;
+  }
+  return writeWithConflictRetry(
+    context,
+    ref,
+    (live) =>
+      live === null ? buildMigrationWriteRequest(context, migration, manifest, null) : waitForEarlierDeletion(),
+    `${isJobOrPod(ref) ? 'Running' : 'Creating'} ${name}`,
+  );
 };
 
-const waitForMigrationEnd = (context: TaskContext, migration: PlannedMigration, elapsedMs: Ms): Promise<TaskResult> => {
+const waitForMigrationEnd = async (
+  context: TaskContext,
+  migration: PlannedMigration,
+  elapsedMs: Ms,
+): Promise<TaskResult> => {
   const { ref, timeoutMs, deleteOn } = migration;
   const name = formatObjectName(ref);
-  return runWithLiveObject(context, ref, async (live) => {
-    if (live === null) return createTaskFailure('migration-failed', `${name} was deleted before it finished`);
-    if (!belongsToMigration(live, migration))
-      return createTaskFailure(
-        'migration-failed',
-        `${name} was replaced by another ${ref.kind} of that name before its result was read`,
-      );
-    const { state, why, isRunning } = await readMigrationRunState(context.application, live);
-    const cause = why === null ? '' : ` (${context.application.secrets.hideValues(why)})`;
-    if (state === 'passed') {
-      context.log(`${name} completed`);
-      return TASK_DONE;
-    }
-    if (state === 'failed') {
-      const logs = `. See \`kubectl logs ${ref.kind.toLowerCase()}/${ref.name} --namespace ${ref.namespace}\``;
-      return createTaskFailure(
-        'migration-failed',
-        `${name} ${why ?? 'failed'}${deleteOn.includes('failed') ? '' : logs}`,
-      );
-    }
-    if (state === 'unasked' || (!isRunning && elapsedMs >= (timeoutMs ?? context.readyMs)))
-      return createTaskFailure('migration-failed', `${name} did not start${cause}`);
-    if (timeoutMs !== undefined && elapsedMs >= timeoutMs)
-      return createTaskFailure(
-        'migration-failed',
-        `${name} did not finish within Helm's \`--timeout\` of ${formatDuration(timeoutMs)}${cause}`,
-      );
-    return { kind: 'waiting', why: `${name}${cause}` };
-  });
+  const run = await readLiveObject(context, ref);
+  if (!run.ok) return run.problem;
+  const live = run.value;
+  if (live === null) return createTaskFailure('migration-failed', `${name} was deleted before it finished`);
+  if (!belongsToMigration(live, migration))
+    return createTaskFailure(
+      'migration-failed',
+      `${name} was replaced by another ${ref.kind} of that name before its result was read`,
+    );
+  const { state, why, isRunning } = await readMigrationRunState(context.application, live);
+  const cause = why === null ? '' : ` (${context.application.secrets.hideValues(why)})`;
+  if (state === 'passed') {
+    context.log(`${name} completed`);
+    return TASK_DONE;
+  }
+  if (state === 'failed') {
+    const logs = `. See \`kubectl logs ${ref.kind.toLowerCase()}/${ref.name} --namespace ${ref.namespace}\``;
+    return createTaskFailure(
+      'migration-failed',
+      `${name} ${why ?? 'failed'}${deleteOn.includes('failed') ? '' : logs}`,
+    );
+  }
+  if (state === 'unasked' || (!isRunning && elapsedMs >= (timeoutMs ?? context.readyMs)))
+    return createTaskFailure('migration-failed', `${name} did not start${cause}`);
+  if (timeoutMs !== undefined && elapsedMs >= timeoutMs)
+    return createTaskFailure(
+      'migration-failed',
+      `${name} did not finish within Helm's \`--timeout\` of ${formatDuration(timeoutMs)}${cause}`,
+    );
+  return { kind: 'waiting', why: `${name}${cause}` };
 };
 
 /**
  * Waits for hooks from an earlier release that are still running, because Helm would delete them when it runs the hooks
  * itself.
  */
-export const buildAwaitEarlierHooksTask = (context: TaskContext, timeoutMs: Ms): Task => {
-  const waitForRunningHooks = async (hooks: readonly LiveObject[], elapsedMs: Ms): Promise<TaskResult> => {
-    for (const { ref, live } of hooks) {
+export const buildAwaitEarlierHooksTask = (context: TaskContext, timeoutMs: Ms): Task => ({
+  key: 'await-earlier-hooks',
+  run: async (elapsedMs) => {
+    const source = await loadReleaseSource(context);
+    if (!source.ok) return source.problem;
+    const jobs = source.value.chart?.hooks.map(({ object }) => object).filter(isJobOrPod) ?? [];
+    const hooks = await readLiveObjectsExcept(context, jobs, []);
+    if (!hooks.ok) return hooks.problem;
+    for (const { ref, live } of hooks.value) {
       const { isRunning } = await readMigrationRunState(context.application, live);
       if (isRunning)
         return waitOrTimeOut(timeoutMs, elapsedMs, `the earlier ${formatObjectName(ref)}, which is still running`);
     }
     return TASK_DONE;
-  };
-  return {
-    key: 'await-earlier-hooks',
-    run: (elapsedMs) =>
-      runWithReleaseSource(context, ({ chart }) => {
-        const jobs = chart?.hooks.map(({ object }) => object).filter(isJobOrPod) ?? [];
-        return runWithLiveObjectsExcept(context, jobs, [], (hooks) => waitForRunningHooks(hooks, elapsedMs));
-      }),
-  };
-};
+  },
+});
 
 export const buildMigrationStartKey = ({ ref, when }: PlannedMigration): string => buildTaskKey(`start-${when}`, ref);
 
@@ -253,15 +261,12 @@ export const listMigrationTasks = (context: TaskContext, migration: PlannedMigra
     isSavedFirst: true,
     run: (elapsedMs) => startMigration(context, migration, elapsedMs),
   };
-  return isJobOrPod(ref)
-    ? [
-        startTask,
-        {
-          key: buildTaskKey(`await-${when}`, ref),
-          run: (elapsedMs) => waitForMigrationEnd(context, migration, elapsedMs),
-        },
-      ]
-    : [startTask];
+  if (!isJobOrPod(ref)) return [startTask];
+  const awaitTask: Task = {
+    key: buildTaskKey(`await-${when}`, ref),
+    run: (elapsedMs) => waitForMigrationEnd(context, migration, elapsedMs),
+  };
+  return [startTask, awaitTask];
 };
 
 /**
@@ -301,9 +306,8 @@ export const buildMigrationCleanupTask = (
       });
       // The clean-up step repeats this task, and reports an object that could not be deleted.
       if (deleteResult.kind === 'done' && step !== 'clean-up' && ttl === undefined) return TASK_DONE;
-      return deleteResult === TASK_DONE && ttl !== undefined
-        ? writeWithConflictRetry(context, ref, buildRestoreTtlRequest)
-        : deleteResult;
+      if (deleteResult !== TASK_DONE || ttl === undefined) return deleteResult;
+      return writeWithConflictRetry(context, ref, buildRestoreTtlRequest);
     },
   };
 };

@@ -6,14 +6,17 @@ import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../kube/objects/managed.t
 import { createObjectRef, type KubeObject, type ObjectRef, SECRET } from '../../kube/objects/objects.ts';
 import { type GeneratedDocument, generatedDocumentsSchema } from '../../model/application.ts';
 import { asRecord, asString, parseJson } from '../../util/shape.ts';
+import { ok, problem } from '../../util/units.ts';
 import type { HelmClient } from '../helm/client.ts';
 import { buildCreateObjectRequest, CREATED_BY_ANNOTATION } from '../objects/apply.ts';
+import { withNameAndNamespace } from '../plan/compare.ts';
 import { hasSameReleaseDigest, type ReleaseSource, withHooksAsMigrations } from '../source.ts';
 import {
   createTaskFailure,
-  runWithLiveObject,
+  readLiveObject,
   type Task,
   type TaskContext,
+  type TaskInput,
   type TaskResult,
   writeWithConflictRetry,
 } from './task.ts';
@@ -92,40 +95,47 @@ export const buildSaveGeneratedValuesTask = (context: TaskContext): Task => {
   return { key: 'save-generated', run: createGeneratedValuesSecret };
 };
 
-/** The source passed to `use` has the values that the chart generated when the rollout started. */
-export const runWithReleaseSource = async (
-  context: TaskContext,
-  use: (source: ReleaseSource) => TaskResult | Promise<TaskResult>,
-): Promise<TaskResult> => {
-  const source = await findMatchingReleaseSource(context);
-  if (source === null) return createTaskFailure('release-incomplete', describeMissingFiles(context));
-  const useSourceAsPlanned = (loadedSource: ReleaseSource): TaskResult | Promise<TaskResult> =>
-    use(context.plan.helm?.guardsHooks ? withHooksAsMigrations(loadedSource) : loadedSource);
-  if (!shouldSaveGeneratedValues(context)) return useSourceAsPlanned(source);
-  const ref = buildGeneratedValuesSecretRef(context);
-  return runWithLiveObject(context, ref, async (secret) => {
-    const documents = secret === null ? null : parseGeneratedValuesSecret(secret);
-    const pinnedSource = documents === null ? null : await context.application.useGenerated(documents);
-    if (pinnedSource?.ok) return useSourceAsPlanned(pinnedSource.value);
-    return createTaskFailure(
-      'release-incomplete',
-      `Secret ${ref.name}, which has the values that the chart generated, was deleted or changed`,
-    );
-  });
+/** Loads the planned chart or manifests, with the values that the chart generated when the rollout started. */
+export const loadReleaseSource = async (context: TaskContext): Promise<TaskInput<ReleaseSource>> => {
+  let source = await findMatchingReleaseSource(context);
+  if (source === null) return problem(createTaskFailure('release-incomplete', describeMissingFiles(context)));
+
+  if (shouldSaveGeneratedValues(context)) {
+    const ref = buildGeneratedValuesSecretRef(context);
+    const secret = await readLiveObject(context, ref);
+    if (!secret.ok) return secret;
+    const lostValuesText = `Secret ${ref.name}, which has the values that the chart generated, was deleted or changed`;
+    const documents = secret.value === null ? null : parseGeneratedValuesSecret(secret.value);
+    if (documents === null) return problem(createTaskFailure('release-incomplete', lostValuesText));
+    const pinnedSource = await context.application.useGenerated(documents);
+    if (!pinnedSource.ok) return problem(createTaskFailure('release-incomplete', lostValuesText));
+    source = pinnedSource.value;
+  }
+  return ok(context.plan.helm?.guardsHooks ? withHooksAsMigrations(source) : source);
 };
 
-/** Passes `use` the objects from the release's files or, for a Helm rollback, from the target revision. */
-export const runWithReleaseObjects = async (
-  context: TaskContext,
-  use: (objects: readonly KubeObject[]) => TaskResult | Promise<TaskResult>,
-): Promise<TaskResult> => {
+/** Loads the objects from the release's files or, for a Helm rollback, from the target revision. */
+export const loadReleaseObjects = async (context: TaskContext): Promise<TaskInput<readonly KubeObject[]>> => {
   const rollbackRevision = context.plan.helm?.rollbackTo;
-  if (rollbackRevision === undefined) return runWithReleaseSource(context, ({ objects }) => use(objects));
+  if (rollbackRevision === undefined) {
+    const source = await loadReleaseSource(context);
+    return source.ok ? ok(source.value.objects) : source;
+  }
   const helm = findMatchingHelmClient(context);
-  const revision = helm === null ? null : await context.application.revision(helm, rollbackRevision);
-  return revision?.ok
-    ? use(revision.value.objects)
-    : createTaskFailure('release-incomplete', describeMissingFiles(context));
+  if (helm !== null) {
+    const revision = await context.application.revision(helm, rollbackRevision);
+    if (revision.ok) return ok(revision.value.objects);
+  }
+  return problem(createTaskFailure('release-incomplete', describeMissingFiles(context)));
+};
+
+/** Loads one object of the release, with the name and namespace of `ref`. */
+export const loadReleaseObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskInput<KubeObject>> => {
+  const objects = await loadReleaseObjects(context);
+  if (!objects.ok) return objects;
+  const object = findObjectByRef(objects.value, ref, context.stable.namespace);
+  if (object === undefined) return problem(createTaskFailure('release-incomplete', describeMissingFiles(context)));
+  return ok(withNameAndNamespace(object, ref));
 };
 
 export const findObjectByRef = (

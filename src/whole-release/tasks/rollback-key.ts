@@ -6,14 +6,16 @@ import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../kube/objects/managed.t
 import { createObjectRef, type KubeObject, type ObjectRef, SECRET } from '../../kube/objects/objects.ts';
 import type { CallResult, Cluster } from '../../ports/cluster.ts';
 import { asRecord, asString } from '../../util/shape.ts';
+import { ok, problem } from '../../util/units.ts';
 import { buildCreateObjectRequest } from '../objects/apply.ts';
 import { ROLLBACK_KEY_BYTES } from '../objects/previous.ts';
 import {
   createApiTimeoutSignal,
-  runWithLiveObject,
+  readLiveObject,
   TASK_DONE,
   type Task,
   type TaskContext,
+  type TaskInput,
   type TaskResult,
   toTaskErrorResult,
   writeWithConflictRetry,
@@ -33,13 +35,23 @@ export const readRollbackKey = async (cluster: Cluster, stable: ObjectRef): Prom
   return { kind: 'ok', value: isValidKey ? key : null };
 };
 
-export const runWithRollbackKey = async (
-  context: TaskContext,
-  use: (key: Uint8Array | null) => Promise<TaskResult>,
-): Promise<TaskResult> => {
-  if (context.plan.via !== 'apply') return use(null);
+/** Reads the rollback key for a task. Only a release with `apply` uses one, so the value is null for any other. */
+export const loadRollbackKey = async (context: TaskContext): Promise<TaskInput<Uint8Array | null>> => {
+  if (context.plan.via !== 'apply') return ok(null);
   const key = await readRollbackKey(context.application.cluster, context.stable);
-  return key.kind === 'ok' ? use(key.value) : toTaskErrorResult(context, buildRollbackKeyRef(context.stable), key);
+  if (key.kind !== 'ok') return problem(toTaskErrorResult(context, buildRollbackKeyRef(context.stable), key));
+  return ok(key.value);
+};
+
+const createRollbackKeyIfMissing = async (context: TaskContext): Promise<TaskResult> => {
+  const stable = await readLiveObject(context, context.stable);
+  if (!stable.ok) return stable.problem;
+  const owner = stable.value;
+  if (owner === null) return TASK_DONE;
+  const ref = buildRollbackKeyRef(context.stable);
+  return writeWithConflictRetry(context, ref, (live) =>
+    live === null ? buildCreateObjectRequest(ref, buildRollbackKeySecret(ref, owner)) : null,
+  );
 };
 
 /** Stable owns the rollback key's Secret, so that the Secret is deleted with the Deployment. */
@@ -63,19 +75,12 @@ const buildRollbackKeySecret = (
  * no permission for it.
  */
 export const buildCreateRollbackKeyTask = (context: TaskContext): Task => {
-  const ref = buildRollbackKeyRef(context.stable);
   const changesConfig = context.plan.changes.some(
     (change) => change.action === 'update' && change.ref.kind === 'ConfigMap',
   );
   const note = `The earlier content of changed ConfigMaps stays readable in their annotation canary-rollout.github.io/previous. To have it encrypted, allow \`get\` and \`create\` on Secrets`;
   const ensureRollbackKey = async (): Promise<TaskResult> => {
-    const result = await runWithLiveObject(context, context.stable, (stable) =>
-      stable === null
-        ? TASK_DONE
-        : writeWithConflictRetry(context, ref, (live) =>
-            live === null ? buildCreateObjectRequest(ref, buildRollbackKeySecret(ref, stable)) : null,
-          ),
-    );
+    const result = await createRollbackKeyIfMissing(context);
     if (result.kind !== 'failed') return result;
     return changesConfig ? { kind: 'done', note } : TASK_DONE;
   };

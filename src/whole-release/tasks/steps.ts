@@ -9,6 +9,13 @@ import type {
   PlannedMigration,
 } from '../../model/application.ts';
 import { isRollingWorkloadKind } from '../objects/workloads.ts';
+import {
+  buildConfigRef,
+  buildCreateConfigCopyTask,
+  buildDeleteCopyTask,
+  buildPromoteConfigCopyTask,
+  buildRevertConfigTask,
+} from './config-copies.ts';
 import { buildCreateBeforeCanaryTask, buildMarkReleasedTask, buildReportLeftoversTask } from './early-objects.ts';
 import { buildFieldHandOverTask } from './hand-over.ts';
 import { buildHelmRevertTask, listHelmUpgradeTasks } from './helm.ts';
@@ -20,21 +27,14 @@ import {
   buildMigrationStartKey,
   listMigrationTasks,
 } from './migrations.ts';
-import {
-  buildApplyChangeTask,
-  buildAwaitReadyTask,
-  buildConfigRef,
-  buildCreateConfigCopyTask,
-  buildDeleteCopyTask,
-  buildPromoteConfigCopyTask,
-  buildRevertConfigTask,
-  buildWriteReleaseRecordTask,
-} from './objects.ts';
+import { buildApplyChangeTask } from './objects.ts';
+import { buildAwaitReadyTask } from './readiness.ts';
 import {
   buildGeneratedValuesSecretRef,
   buildSaveGeneratedValuesTask,
   shouldSaveGeneratedValues,
 } from './release-files.ts';
+import { buildWriteReleaseRecordTask } from './release-record.ts';
 import { buildCreateRollbackKeyTask } from './rollback-key.ts';
 import { buildTaskKey, type Task, type TaskContext } from './task.ts';
 
@@ -68,11 +68,14 @@ const listWorkloadsToAwait = (changes: readonly ApplicationChange[]): readonly O
 const listFieldHandOverTasks = (context: TaskContext, step: string): readonly Task[] => {
   if (context.plan.helm === undefined) return [];
   const target = context.rollout?.target;
-  const scalers = [target?.autoscaler, target?.hpa].flatMap((scaler) => scaler?.ref ?? []);
-  const createdRefs = step === 'promote' ? listChangesInPhases(context, 'before').map(({ ref }) => ref) : [];
-  const routes = context.plan.helm.ownsRoute ? [...(target?.routes ?? []), ...scalers] : [];
+  const refs = [context.stable];
+  if (step === 'promote') refs.push(...listChangesInPhases(context, 'before').map(({ ref }) => ref));
   // A route is handed over only if the chart owns it. The weights on any other route still belong to this rollout.
-  return [context.stable, ...createdRefs, ...routes].map((ref) => buildFieldHandOverTask(context, ref, step));
+  if (context.plan.helm.ownsRoute) {
+    const scalers = [target?.autoscaler, target?.hpa].flatMap((scaler) => scaler?.ref ?? []);
+    refs.push(...(target?.routes ?? []), ...scalers);
+  }
+  return refs.map((ref) => buildFieldHandOverTask(context, ref, step));
 };
 
 const listAwaitHelmHooksTasks = (context: TaskContext): readonly Task[] => {
@@ -81,16 +84,17 @@ const listAwaitHelmHooksTasks = (context: TaskContext): readonly Task[] => {
   return [buildAwaitEarlierHooksTask(context, helm.timeoutMs ?? context.readyMs)];
 };
 
-const listPrepareTasks = (context: TaskContext): readonly Task[] => [
-  ...(shouldSaveGeneratedValues(context) ? [buildSaveGeneratedValuesTask(context)] : []),
-  ...listChangesInPhases(context, 'before').map((change) => buildCreateBeforeCanaryTask(context, change)),
-  ...context.plan.copies.map((copy) => buildCreateConfigCopyTask(context, copy)),
-  ...listWorkloadsToAwait(listChangesInPhases(context, 'before')).map((ref) =>
-    buildAwaitReadyTask(context, ref, 'canary-not-ready'),
-  ),
-  ...listAwaitHelmHooksTasks(context),
-  ...listMigrationPhaseTasks(context, 'before'),
-];
+const listPrepareTasks = (context: TaskContext): readonly Task[] => {
+  const earlyChanges = listChangesInPhases(context, 'before');
+  const tasks: Task[] = [];
+  if (shouldSaveGeneratedValues(context)) tasks.push(buildSaveGeneratedValuesTask(context));
+  for (const change of earlyChanges) tasks.push(buildCreateBeforeCanaryTask(context, change));
+  for (const copy of context.plan.copies) tasks.push(buildCreateConfigCopyTask(context, copy));
+  for (const ref of listWorkloadsToAwait(earlyChanges))
+    tasks.push(buildAwaitReadyTask(context, ref, 'canary-not-ready'));
+  tasks.push(...listAwaitHelmHooksTasks(context), ...listMigrationPhaseTasks(context, 'before'));
+  return tasks;
+};
 
 const listPromoteTasks = (context: TaskContext): readonly Task[] => {
   const { helm, via, isFirst } = context.plan;
@@ -100,25 +104,26 @@ const listPromoteTasks = (context: TaskContext): readonly Task[] => {
   return via === 'apply' && isFirst !== true ? [buildCreateRollbackKeyTask(context), ...configTasks] : configTasks;
 };
 
-const listRevertTasks = (context: TaskContext, { done }: ApplicationProgress): readonly Task[] =>
-  context.plan.helm === undefined
-    ? listCanaryConfigCopies(context).map((copy) =>
-        buildRevertConfigTask(
-          context,
-          copy,
-          done.includes(buildTaskKey('promote', buildConfigRef(context, copy.kind, copy.name))),
-        ),
-      )
-    : [buildHelmRevertTask(context, context.plan.helm)];
+const listRevertTasks = (context: TaskContext, { done }: ApplicationProgress): readonly Task[] => {
+  if (context.plan.helm !== undefined) return [buildHelmRevertTask(context, context.plan.helm)];
+  return listCanaryConfigCopies(context).map((copy) => {
+    const wasPromoted = done.includes(buildTaskKey('promote', buildConfigRef(context, copy.kind, copy.name)));
+    return buildRevertConfigTask(context, copy, wasPromoted);
+  });
+};
 
 /** All workloads are updated before any is awaited, because one may need another to become ready. */
 const listFinishTasks = (context: TaskContext, { failure }: ApplicationProgress): readonly Task[] => {
+  const recordTask = buildWriteReleaseRecordTask(context, false);
+  if (failure !== undefined) return [recordTask];
+
   const { via } = context.plan;
   const isAppliedByAction = ({ action }: ApplicationChange): boolean => via !== 'helm' || action === 'restart';
   // The promotion wrote only stable's pod template, so the rest of its manifest is applied here.
   const stableChanges =
     via === 'apply' ? listChangesInPhases(context, 'canary').filter(({ ref }) => isRollingWorkloadKind(ref)) : [];
-  const remainingTasks = [
+  return [
+    recordTask,
     ...listChangesInPhases(context, 'before').map((change) => buildMarkReleasedTask(context, change)),
     ...[...stableChanges, ...listChangesInPhases(context, 'after')]
       .filter(isAppliedByAction)
@@ -132,7 +137,6 @@ const listFinishTasks = (context: TaskContext, { failure }: ApplicationProgress)
     ...listMigrationPhaseTasks(context, 'after'),
     buildWriteReleaseRecordTask(context, true),
   ];
-  return [buildWriteReleaseRecordTask(context, false), ...(failure === undefined ? remainingTasks : [])];
 };
 
 const listCleanUpTasks = (
@@ -171,11 +175,17 @@ export const listTasksForStep = (
   step: ApplicationStep,
   progress: ApplicationProgress,
   isRolledBack: boolean,
-): readonly Task[] =>
-  ({
-    prepare: listPrepareTasks,
-    promote: listPromoteTasks,
-    revert: listRevertTasks,
-    finish: listFinishTasks,
-    'clean-up': listCleanUpTasks,
-  })[step](context, progress, isRolledBack);
+): readonly Task[] => {
+  switch (step) {
+    case 'prepare':
+      return listPrepareTasks(context);
+    case 'promote':
+      return listPromoteTasks(context);
+    case 'revert':
+      return listRevertTasks(context, progress);
+    case 'finish':
+      return listFinishTasks(context, progress);
+    case 'clean-up':
+      return listCleanUpTasks(context, progress, isRolledBack);
+  }
+};

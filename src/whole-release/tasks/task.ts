@@ -5,7 +5,7 @@ import type { ApplicationProgress, PlannedApplication } from '../../model/applic
 import type { Plan } from '../../model/plan.ts';
 import type { Reason, ReasonCode } from '../../model/reason.ts';
 import type { CallProblem } from '../../ports/cluster.ts';
-import type { Json, Ms } from '../../util/units.ts';
+import { type Json, type Ms, ok, problem, type Result } from '../../util/units.ts';
 import type { Application } from '../application.ts';
 import { formatObjectName } from '../plan/compare.ts';
 
@@ -61,48 +61,53 @@ export const toTaskErrorResult = ({ application }: TaskContext, ref: ObjectRef, 
   return error.kind === 'invalid' ? createTaskFailure('refused-by-cluster', text) : { kind: 'unreachable', why: text };
 };
 
-export const runWithLiveObject = async (
-  context: TaskContext,
-  ref: ObjectRef,
-  use: (live: KubeObject | null) => TaskResult | Promise<TaskResult>,
-): Promise<TaskResult> => {
+/** A value that a task has read. If the read failed, `problem` is the result with which the task must end. */
+export type TaskInput<Value> = Result<Value, TaskResult>;
+
+/** Reads an object from the cluster. The value is null if the object does not exist. */
+export const readLiveObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskInput<KubeObject | null>> => {
   const result = await context.application.cluster.read(ref, createApiTimeoutSignal());
-  return result.kind === 'ok' || result.kind === 'missing'
-    ? use(result.kind === 'ok' ? result.value : null)
-    : toTaskErrorResult(context, ref, result);
+  if (result.kind === 'ok') return ok(result.value);
+  if (result.kind === 'missing') return ok(null);
+  return problem(toTaskErrorResult(context, ref, result));
 };
 
 const MAX_CONFLICT_RETRIES = 5;
 
 type WriteDecision = WriteRequest | TaskResult | null;
 
+const isTaskResult = (decision: WriteRequest | TaskResult): decision is TaskResult => 'kind' in decision;
+
 /**
  * Reads the object, sends the request that `buildRequest` derives from it, and logs `logLine`. A conflict is retried
- * with a fresh read. `buildRequest` returns null if no write is needed.
+ * with a fresh read. `buildRequest` returns null if no write is needed, or a result to end the task without one.
  */
-export const writeWithConflictRetry = (
+export const writeWithConflictRetry = async (
   context: TaskContext,
   ref: ObjectRef,
   buildRequest: (live: KubeObject | null) => WriteDecision | Promise<WriteDecision>,
   logLine: string | null = null,
-  conflictCount = 0,
-): Promise<TaskResult> =>
-  runWithLiveObject(context, ref, async (live) => {
-    const request = await buildRequest(live);
-    if (request === null || 'kind' in request) return request ?? TASK_DONE;
+): Promise<TaskResult> => {
+  for (let conflictCount = 0; ; conflictCount += 1) {
+    const live = await readLiveObject(context, ref);
+    if (!live.ok) return live.problem;
+    const decision = await buildRequest(live.value);
+    if (decision === null) return TASK_DONE;
+    if (isTaskResult(decision)) return decision;
+
     // Unknown fields are tolerated for Helm releases, because the plan has already validated them as strictly as Helm
     // does.
-    const finalRequest = context.plan.via === 'helm' ? { ...request, isLenient: true as const } : request;
-    const result = await context.application.cluster.send(finalRequest, {
-      dryRun: false,
-      signal: createApiTimeoutSignal(),
-    });
-    if (result.kind === 'ok' && logLine !== null) context.log(logLine);
-    if (result.kind === 'ok' || (result.kind === 'missing' && request.verb === 'delete')) return TASK_DONE;
-    if (result.kind === 'conflict' && conflictCount < MAX_CONFLICT_RETRIES)
-      return writeWithConflictRetry(context, ref, buildRequest, logLine, conflictCount + 1);
-    return toTaskErrorResult(context, ref, result);
-  });
+    const request = context.plan.via === 'helm' ? { ...decision, isLenient: true as const } : decision;
+    const result = await context.application.cluster.send(request, { dryRun: false, signal: createApiTimeoutSignal() });
+    if (result.kind === 'ok') {
+      if (logLine !== null) context.log(logLine);
+      return TASK_DONE;
+    }
+    if (result.kind === 'missing' && request.verb === 'delete') return TASK_DONE;
+    if (result.kind !== 'conflict' || conflictCount >= MAX_CONFLICT_RETRIES)
+      return toTaskErrorResult(context, ref, result);
+  }
+};
 
 export interface TaskRunResult {
   readonly progress: ApplicationProgress;
@@ -131,12 +136,8 @@ export const runTasksUntilBlocked = async (
     if (task.isSavedFirst && startedAt === undefined)
       return { progress: withTaskStarted(task.key), result: TASK_DONE, remainingTasks };
     const result = await task.run(clock.now() - (startedAt ?? clock.now()));
-    if (result.kind !== 'done')
-      return {
-        progress: result.kind === 'waiting' ? withTaskStarted(task.key) : progress,
-        result,
-        remainingTasks,
-      };
+    if (result.kind === 'waiting') return { progress: withTaskStarted(task.key), result, remainingTasks };
+    if (result.kind !== 'done') return { progress, result, remainingTasks };
     progress = { ...progress, done: [...progress.done, task.key], ...(result.failure && { failure: result.failure }) };
     remainingTasks.shift();
     if (result !== TASK_DONE) return { progress, result, remainingTasks };

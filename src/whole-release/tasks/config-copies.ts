@@ -1,0 +1,161 @@
+// Tasks for the canary's copies of changed ConfigMaps and Secrets: create, promote, revert and delete.
+
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../kube/objects/managed.ts';
+import {
+  CONFIG_MAP,
+  createObjectRef,
+  type KubeObject,
+  type ObjectRef,
+  SECRET,
+  type WriteRequest,
+} from '../../kube/objects/objects.ts';
+import type { ConfigCopy } from '../../model/application.ts';
+import type { UnknownRecord } from '../../util/shape.ts';
+import {
+  buildCreateObjectRequest,
+  buildMergePatchRequest,
+  CREATED_BY_ANNOTATION,
+  getObjectAnnotation,
+  LAST_APPLIED_ANNOTATION,
+  readLastAppliedConfig,
+  simulateKubectlApply,
+  withLastAppliedAnnotation,
+} from '../objects/apply.ts';
+import { threeWayMerge } from '../objects/merge.ts';
+import { readPreviousVersion } from '../objects/previous.ts';
+import { formatObjectName, withNameAndNamespace } from '../plan/compare.ts';
+import { deleteObjectIfSafe } from './delete.ts';
+import { buildApplyRequest, loadDesiredObjectGetter } from './objects.ts';
+import { findMatchingHelmClient, findObjectByRef } from './release-files.ts';
+import { loadRollbackKey } from './rollback-key.ts';
+import {
+  buildTaskKey,
+  createTaskFailure,
+  readLiveObject,
+  type Task,
+  type TaskContext,
+  type TaskResult,
+  writeWithConflictRetry,
+} from './task.ts';
+
+/**
+ * Deletes a copy only if its metadata shows that the action created it for this rollout, because the saved state is not
+ * trusted.
+ */
+export const buildDeleteCopyTask = (context: TaskContext, ref: ObjectRef): Task => {
+  const isCopyOfThisRollout = (live: KubeObject): boolean =>
+    getObjectAnnotation(live, CREATED_BY_ANNOTATION) === context.rolloutId &&
+    live.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE;
+  return {
+    key: buildTaskKey('remove', ref),
+    title: `delete ${formatObjectName(ref)}`,
+    run: () =>
+      deleteObjectIfSafe(context, { ref, shouldDelete: isCopyOfThisRollout, verb: 'Deleted', isOwnCopy: true }),
+  };
+};
+
+export const buildConfigRef = ({ stable }: TaskContext, kind: ConfigCopy['kind'], name: string): ObjectRef =>
+  createObjectRef(kind === 'Secret' ? SECRET : CONFIG_MAP, stable.namespace, name);
+
+const pickConfigContent = ({ data, binaryData, stringData, type }: KubeObject): UnknownRecord => ({
+  data,
+  binaryData,
+  stringData,
+  type,
+});
+
+/**
+ * With `apply`, the config copy also stores the original's manifest, so that a job without the files can promote it.
+ */
+export const buildCreateConfigCopyTask = (context: TaskContext, { kind, name, copy }: ConfigCopy): Task => {
+  const original = buildConfigRef(context, kind, name);
+  const ref = buildConfigRef(context, kind, copy);
+  const buildConfigCopy = (
+    desired: KubeObject,
+    live: KubeObject | null,
+    installed: readonly KubeObject[],
+  ): KubeObject => {
+    const lastApplied =
+      context.plan.via === 'helm' ? findObjectByRef(installed, original, ref.namespace) : readLastAppliedConfig(live);
+    const annotations: Record<string, string> = {};
+    if (context.plan.via !== 'helm')
+      annotations[LAST_APPLIED_ANNOTATION] =
+        getObjectAnnotation(withLastAppliedAnnotation(desired), LAST_APPLIED_ANNOTATION) ?? '';
+    annotations[CREATED_BY_ANNOTATION] = context.rolloutId;
+    const metadata = {
+      name: copy,
+      namespace: ref.namespace,
+      labels: { [MANAGED_BY_LABEL]: MANAGED_BY_VALUE },
+      annotations,
+    };
+    return {
+      apiVersion: 'v1',
+      kind,
+      metadata,
+      ...pickConfigContent(live === null ? desired : threeWayMerge(lastApplied ?? {}, desired, live)),
+    };
+  };
+  const createConfigCopy = async (): Promise<TaskResult> => {
+    const revision = context.plan.helm?.revision ?? 0;
+    const helm = revision === 0 ? null : findMatchingHelmClient(context);
+    const installed = helm === null ? null : await context.application.revision(helm, revision);
+    const getDesiredObject = await loadDesiredObjectGetter(context, original);
+    if (!getDesiredObject.ok) return getDesiredObject.problem;
+    const live = await readLiveObject(context, original);
+    if (!live.ok) return live.problem;
+
+    const desired = getDesiredObject.value(live.value) ?? live.value;
+    const installedObjects = installed?.ok ? installed.value.objects : [];
+    const buildCopyRequest = (existing: KubeObject | null): WriteRequest | null => {
+      if (existing !== null || desired === null) return null;
+      return buildCreateObjectRequest(ref, buildConfigCopy(desired, live.value, installedObjects));
+    };
+    const logLine = `Created ${kind} ${copy} with the new content of ${name}`;
+    return writeWithConflictRetry(context, ref, buildCopyRequest, logLine);
+  };
+  return { key: buildTaskKey('create', ref), run: createConfigCopy };
+};
+
+export const buildPromoteConfigCopyTask = (context: TaskContext, { kind, name, copy }: ConfigCopy): Task => {
+  const ref = buildConfigRef(context, kind, name);
+  const applyCopyToOriginal = async (): Promise<TaskResult> => {
+    const liveCopy = await readLiveObject(context, buildConfigRef(context, kind, copy));
+    if (!liveCopy.ok) return liveCopy.problem;
+    const isOwnCopy = getObjectAnnotation(liveCopy.value, CREATED_BY_ANNOTATION) === context.rolloutId;
+    const desired = isOwnCopy ? readLastAppliedConfig(liveCopy.value) : null;
+    if (desired === null)
+      return createTaskFailure('promote-failed', `${kind} ${copy}, which has the analysed config, was deleted`);
+    const key = await loadRollbackKey(context);
+    if (!key.ok) return key.problem;
+    return writeWithConflictRetry(
+      context,
+      ref,
+      (live) => buildApplyRequest(context, ref, withNameAndNamespace(desired, ref), live, key.value),
+      `Applied ${formatObjectName(ref)}`,
+    );
+  };
+  return {
+    key: buildTaskKey('promote', ref),
+    run: async () => {
+      const result = await applyCopyToOriginal();
+      return result.kind === 'failed' ? { ...result, undoes: true } : result;
+    },
+  };
+};
+
+export const buildRevertConfigTask = (context: TaskContext, { kind, name }: ConfigCopy, wasPromoted: boolean): Task => {
+  const ref = buildConfigRef(context, kind, name);
+  const note = `${formatObjectName(ref)} keeps its new content. To restore it, apply the earlier manifest`;
+  return {
+    key: buildTaskKey('revert', ref),
+    run: async () => {
+      const key = await loadRollbackKey(context);
+      if (!key.ok) return key.problem;
+      return writeWithConflictRetry(context, ref, (live) => {
+        const previous = live && readPreviousVersion(live, { digest: context.plan.digest, key: key.value });
+        if (live === null || previous === null) return wasPromoted ? { kind: 'done', note } : null;
+        return buildMergePatchRequest(ref, live, simulateKubectlApply(previous, live));
+      });
+    },
+  };
+};
