@@ -144,7 +144,7 @@ const runControllerOnlyRelease = async (
   return withPermissionAdvice(host, requested, namespace, unread, rejection);
 };
 
-/** This warning is logged only once it is known that no external controller analyses the canary. */
+/** The `metrics-not-configured` warning is logged late, so that an external controller's release omits it. */
 const warnIfNoMetrics = (host: Host, { metrics, load, surroundings }: Spec): void => {
   if (metrics.length > 0 || load || isListedInAllowInput('metrics-not-configured', surroundings.allow)) return;
   host.log.warning(NO_METRICS_WARNING_TEXT);

@@ -18,6 +18,7 @@ import {
   type TaskContext,
 } from './task.ts';
 
+/** A new pod that cannot start fails the task only after this long. */
 const STARTUP_GRACE_MS = 60_000;
 
 export const buildAwaitReadyTask = (context: TaskContext, ref: ObjectRef, code: ReasonCode): Task => ({
