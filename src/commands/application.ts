@@ -110,7 +110,7 @@ export const findOtherDeployments = async (
   return revision.ok ? listOtherDeployments(revision.value.objects, namespace, spec.deployment) : [];
 };
 
-/** The plan for an application release that needs no canary: a first install, or one that leaves stable's pods alone. */
+/** The plan for a release without a canary: a first install, or one that leaves stable's pods unchanged. */
 export interface DirectReleasePlan {
   readonly kind: 'direct';
   readonly planned: ApplicationPlan;

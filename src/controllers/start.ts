@@ -1,4 +1,4 @@
-// Starts or joins a release of Flagger or Argo Rollouts: writes the pod template, and annotates the controller's object.
+// Starts or joins a release of Flagger or Argo Rollouts: writes the pod template and the release annotation.
 
 import { withoutAllowedWarnings } from '../findings/allow.ts';
 import { createFinding, type Finding, formatWarningText } from '../findings/finding.ts';

@@ -110,7 +110,7 @@ const planObjectDeletions = async (
   return ok(await planHelmDeletions(planning, desiredRelease, locate));
 };
 
-/** Locates and reads the release's objects, checks the RBAC permissions for their changes, and dry-runs those changes. */
+/** Locates and reads the release's objects, checks the RBAC permissions, and dry-runs the changes. */
 export const compareWithCluster = async (
   planning: PlanningContext,
   desiredRelease: DesiredRelease,
