@@ -1,5 +1,5 @@
 import { createFinding, type Finding } from '../findings/finding.ts';
-import { findStatusCondition } from '../kube/objects/conditions.ts';
+import { findStatusCondition, isConditionTrue } from '../kube/objects/conditions.ts';
 import {
   createObjectRef,
   formatObjectRef,
@@ -13,11 +13,11 @@ import { buildLabelsForCopy } from '../kube/objects/tracking.ts';
 import type { Target } from '../model/plan.ts';
 import type { Cohort, Verification } from '../model/traffic.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
-import { asArray, asCount, asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
-import { type Json, ok, problem } from '../util/units.ts';
+import { asCount, asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
+import { ok, problem } from '../util/units.ts';
 import { buildPodAffinityFinding, createRouteFinding } from './base/findings.ts';
 import { createRouteKind } from './base/kinds.ts';
-import { formatPublicAddress, type PreviewRouteAdapter } from './base/preview/adapter.ts';
+import { formatPublicAddress, type PreviewRouteAdapter, type ServiceNameField } from './base/preview/adapter.ts';
 import { withPreviewRoutes } from './base/preview/sibling.ts';
 import { formatControllerMessage } from './base/status.ts';
 import type { RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from './base/weighted/adapter.ts';
@@ -31,6 +31,56 @@ import {
 } from './base/weighted/entries.ts';
 import { createWeightedRouter, type WeightedRouterDefinition } from './base/weighted/router.ts';
 import { hasStableBackend, listBackendsByRole } from './base/weighted/rules.ts';
+
+interface ApisixBackend {
+  readonly serviceName?: string;
+  readonly servicePort?: number | string;
+  readonly subset?: string;
+  readonly resolveGranularity?: string;
+  readonly weight?: number;
+}
+
+interface ApisixUpstreamReference {
+  readonly name?: string;
+}
+
+interface ApisixHttpMatch {
+  readonly paths?: readonly string[];
+  readonly hosts?: readonly string[];
+  readonly methods?: readonly string[];
+  readonly exprs?: readonly unknown[];
+}
+
+interface ApisixHttpRule {
+  readonly name?: string;
+  readonly priority?: number;
+  readonly match?: ApisixHttpMatch;
+  /** The legacy field for a single backend, which has no weight. */
+  readonly backend?: ApisixBackend;
+  readonly backends?: readonly ApisixBackend[];
+  readonly upstreams?: readonly ApisixUpstreamReference[];
+  readonly plugins?: readonly { readonly name?: string; readonly enable?: boolean }[];
+}
+
+/**
+ * The fields of an ApisixRoute that the router reads:
+ * https://apisix.apache.org/docs/ingress-controller/reference/api-reference/#apisixroute
+ */
+interface ApisixRouteSpec {
+  readonly http?: readonly ApisixHttpRule[];
+  readonly stream?: readonly { readonly backend?: ApisixBackend }[];
+}
+
+interface ApisixUpstreamSettings {
+  readonly loadbalancer?: { readonly type?: string };
+}
+
+interface ApisixUpstreamSpec extends ApisixUpstreamSettings {
+  readonly portLevelSettings?: readonly ApisixUpstreamSettings[];
+}
+
+const getApisixRouteSpec = (object: KubeObject): ApisixRouteSpec => asRecord(object['spec']);
+const getApisixUpstreamSpec = (object: KubeObject): ApisixUpstreamSpec => asRecord(object['spec']);
 
 /**
  * The condition is named `Accepted` since version 2 of the APISIX controller, and `ResourcesAvailable` in earlier
@@ -49,7 +99,7 @@ const verifyApisixRouteStatus = (route: {
   if (condition === null) return { kind: 'reached', rung: 'V0' };
   if ((asCount(condition['observedGeneration']) ?? 0) < (route.object.metadata.generation ?? 0))
     return { kind: 'pending', waitingFor: `the APISIX controller to accept ${name}` };
-  if (condition['status'] === 'True') return null;
+  if (isConditionTrue(condition)) return null;
   return {
     kind: 'refused',
     code: 'route-not-accepted',
@@ -57,15 +107,15 @@ const verifyApisixRouteStatus = (route: {
   };
 };
 
-const listHttpRules = (object: KubeObject): readonly UnknownRecord[] =>
-  asArray(asRecord(object['spec'])['http']).map(asRecord);
+const listHttpRules = (object: KubeObject): readonly ApisixHttpRule[] => getApisixRouteSpec(object).http ?? [];
 
-const listBackendsForService = (rule: UnknownRecord, service: string): readonly UnknownRecord[] =>
-  asArray(rule['backends'])
-    .map(asRecord)
-    .filter(({ serviceName, weight }) => serviceName === service && weight !== 0);
+const listBackendsForService = (rule: ApisixHttpRule, service: string): readonly ApisixBackend[] =>
+  (rule.backends ?? []).filter(({ serviceName, weight }) => serviceName === service && weight !== 0);
 
-const getRulePriority = ({ priority }: UnknownRecord): number => (typeof priority === 'number' ? priority : 0);
+const hasBackendForService = (rule: ApisixHttpRule, service: string): boolean =>
+  listBackendsForService(rule, service).length > 0;
+
+const getRulePriority = (rule: ApisixHttpRule): number => rule.priority ?? 0;
 
 /** APISIX parses cookies itself, so the match needs no regular expression (apisix/core/ctx.lua). */
 const buildCohortMatchExpression = ({ kind, name, value }: Cohort): UnknownRecord => ({
@@ -74,19 +124,15 @@ const buildCohortMatchExpression = ({ kind, name, value }: Cohort): UnknownRecor
   value,
 });
 
-const buildPreviewRule = (rule: UnknownRecord, service: string, cohort: Cohort): UnknownRecord => {
+const buildPreviewRule = (rule: ApisixHttpRule, service: string, cohort: Cohort): ApisixHttpRule => {
   const { upstreams: _others, ...rest } = rule;
-  const match = asRecord(rule['match']);
   return {
     ...rest,
     priority: getRulePriority(rule) + 1,
-    match: { ...match, exprs: [...asArray(match['exprs']), buildCohortMatchExpression(cohort)] },
+    match: { ...rule.match, exprs: [...(rule.match?.exprs ?? []), buildCohortMatchExpression(cohort)] },
     backends: listBackendsForService(rule, service).map(({ weight: _weight, ...entry }) => entry),
   };
 };
-
-const listMatchValues = (match: UnknownRecord, field: string): readonly string[] =>
-  asArray(match[field]).flatMap((value) => asString(value) ?? []);
 
 /** Returns the part of a path that APISIX uses to look up routes. Everything after the first `*` is matched later. */
 const toPathLookupKey = (path: string): string => path.replace(/\*.*$/s, '*');
@@ -97,13 +143,12 @@ const mayMatchValuesOverlap = (values: readonly string[], otherValues: readonly 
   values.some((text) => otherValues.includes(text)) ||
   [...values, ...otherValues].some((text) => text.startsWith('*'));
 
-const mayMatchSameRequests = (rule: UnknownRecord, otherRule: UnknownRecord): boolean => {
-  const [a, b] = [asRecord(rule['match']), asRecord(otherRule['match'])];
-  const lookupKeys = listMatchValues(b, 'paths').map(toPathLookupKey);
+const mayMatchSameRequests = ({ match }: ApisixHttpRule, { match: otherMatch }: ApisixHttpRule): boolean => {
+  const otherLookupKeys = (otherMatch?.paths ?? []).map(toPathLookupKey);
   return (
-    listMatchValues(a, 'paths').some((path) => lookupKeys.includes(toPathLookupKey(path))) &&
-    mayMatchValuesOverlap(listMatchValues(a, 'hosts'), listMatchValues(b, 'hosts')) &&
-    mayMatchValuesOverlap(listMatchValues(a, 'methods'), listMatchValues(b, 'methods'))
+    (match?.paths ?? []).some((path) => otherLookupKeys.includes(toPathLookupKey(path))) &&
+    mayMatchValuesOverlap(match?.hosts ?? [], otherMatch?.hosts ?? []) &&
+    mayMatchValuesOverlap(match?.methods ?? [], otherMatch?.methods ?? [])
   );
 };
 
@@ -111,17 +156,17 @@ const mayMatchSameRequests = (rule: UnknownRecord, otherRule: UnknownRecord): bo
  * Finds a rule for another backend that the preview rule could outrank. Requests that match both rules would go to the
  * preview. Returns -1 if there is none.
  */
-const findConflictingRuleIndex = (rules: readonly UnknownRecord[], service: string): number =>
-  rules.findIndex(
+const findConflictingRuleIndex = (rules: readonly ApisixHttpRule[], service: string): number => {
+  const stableRules = rules.filter((rule) => hasBackendForService(rule, service));
+  return rules.findIndex(
     (otherRule) =>
-      listBackendsForService(otherRule, service).length === 0 &&
-      rules.some(
+      !stableRules.includes(otherRule) &&
+      stableRules.some(
         (rule) =>
-          listBackendsForService(rule, service).length > 0 &&
-          [0, 1].includes(getRulePriority(otherRule) - getRulePriority(rule)) &&
-          mayMatchSameRequests(rule, otherRule),
+          [0, 1].includes(getRulePriority(otherRule) - getRulePriority(rule)) && mayMatchSameRequests(rule, otherRule),
       ),
   );
+};
 
 /**
  * The preview rule gets a higher priority than its source. APISIX tries the longest path first, and then the highest
@@ -132,14 +177,14 @@ const previewRoute: PreviewRouteAdapter = {
   handlesKind: ({ kind }) => kind === 'ApisixRoute',
   copy: (object, service, cohort) => {
     const rules = listHttpRules(object);
-    const stableRules = rules.filter((rule) => listBackendsForService(rule, service).length > 0);
+    const stableRules = rules.filter((rule) => hasBackendForService(rule, service));
     if (stableRules.length === 0) return problem(`no rule in spec.http routes to Service ${service}`);
     const conflictIndex = findConflictingRuleIndex(rules, service);
     if (conflictIndex >= 0)
       return problem(
         `spec.http[${conflictIndex}] has an overlapping path and would lose requests that match both rules. Raise its \`priority\` by 2`,
       );
-    const { stream: _stream, ...spec } = asRecord(object['spec']);
+    const { stream: _stream, ...spec } = getApisixRouteSpec(object);
     const copy = cloneJsonWithChanges({
       ...spec,
       http: stableRules.map((rule) => buildPreviewRule(rule, service, cohort)),
@@ -147,24 +192,20 @@ const previewRoute: PreviewRouteAdapter = {
     return ok({ labels: buildLabelsForCopy(object), fields: { spec: copy } });
   },
   address: (object, service) => {
-    const rule = listHttpRules(object).find((candidate) => listBackendsForService(candidate, service).length > 0);
-    const match = asRecord(rule?.['match']);
-    return formatPublicAddress(asArray(match['hosts'])[0], asArray(match['paths'])[0]);
+    const rule = listHttpRules(object).find((candidate) => hasBackendForService(candidate, service));
+    return formatPublicAddress(rule?.match?.hosts?.[0], rule?.match?.paths?.[0]);
   },
-  names: (copy) =>
-    listHttpRules(copy).flatMap((rule, ruleIndex) =>
-      asArray(rule['backends']).map(
-        (entry, index) =>
-          [
-            `/spec/http/${ruleIndex}/backends/${index}/serviceName`,
-            asString(asRecord(entry)['serviceName']) ?? '',
-          ] as const,
-      ),
-    ),
+  names: (copy) => {
+    const fields: ServiceNameField[] = [];
+    for (const [ruleIndex, rule] of listHttpRules(copy).entries()) {
+      for (const [index, backend] of (rule.backends ?? []).entries()) {
+        fields.push([`/spec/http/${ruleIndex}/backends/${index}/serviceName`, backend.serviceName ?? '']);
+      }
+    }
+    return fields;
+  },
   status: verifyApisixRouteStatus,
 };
-
-// The ApisixRoute API reference: https://apisix.apache.org/docs/ingress-controller/reference/api-reference/#apisixroute
 
 const GROUP = 'apisix.apache.org';
 const API_VERSION = `${GROUP}/v2`;
@@ -179,67 +220,64 @@ const APISIX_UPSTREAM: ResourceKind = { apiVersion: API_VERSION, kind: 'ApisixUp
 /** An APISIX backend without a weight has weight 100 (`DefaultWeight` in api/v2/shared_types.go). */
 const BACKEND_LIST_FORMAT = { weight: 'weight', absent: () => 100 };
 
-const getBackendServicePort = (entry: UnknownRecord): Json =>
-  asCount(entry['servicePort']) ?? asString(entry['servicePort']);
-
 /** An ApisixRoute's backend is always a Service in the route's own namespace. */
 const createApisixBackendParser =
   (namespace: string, serviceNames: ServiceNames) =>
-  (entry: UnknownRecord): BackendDescription | null => {
-    const name = asString(entry['serviceName']);
-    const port = getBackendServicePort(entry);
+  (backend: ApisixBackend): BackendDescription | null => {
+    const name = asString(backend.serviceName);
+    const port = asCount(backend.servicePort) ?? asString(backend.servicePort);
     if (name === null) return null;
     return {
       role: classifyBackendService({ name, namespace }, serviceNames),
       name,
-      pair: toCanonicalJson([port, entry['subset'] ?? null, entry['resolveGranularity'] ?? null]),
-      key: toCanonicalJson(['Service', name, port, entry['subset'] ?? null]),
+      pair: toCanonicalJson([port, backend.subset ?? null, backend.resolveGranularity ?? null]),
+      key: toCanonicalJson(['Service', name, port, backend.subset ?? null]),
       identity: ['/serviceName', '/servicePort'],
     };
   };
 
 /** An entry in a rule's `upstreams` gets a share of the traffic just like its `backends`. */
-const parseUpstreamBackend = (entry: UnknownRecord): BackendDescription | null => {
-  const name = asString(entry['name']);
+const parseUpstreamBackend = (upstream: ApisixUpstreamReference): BackendDescription | null => {
+  const name = asString(upstream.name);
   return name === null
     ? null
     : { role: 'foreign', name, pair: '', key: toCanonicalJson(['ApisixUpstream', name]), identity: ['/name'] };
 };
 
 const parseHttpRule = (
-  fields: UnknownRecord,
+  rule: ApisixHttpRule,
   index: number,
   namespace: string,
   serviceNames: ServiceNames,
 ): RouteRule | string => {
   const text = `spec.http[${index}]`;
   const pointer = `/spec/http/${index}`;
-  if (fields['backends'] === undefined && isRecord(fields['backend']))
+  if (rule.backends === undefined && isRecord(rule.backend))
     return `${text}.backend is a legacy field without weights. Use the list \`backends\``;
   const backends = parseBackendList(
-    fields['backends'] ?? [],
+    rule.backends ?? [],
     `${pointer}/backends`,
     createApisixBackendParser(namespace, serviceNames),
     BACKEND_LIST_FORMAT,
   );
   const upstreams = parseBackendList(
-    fields['upstreams'] ?? [],
+    rule.upstreams ?? [],
     `${pointer}/upstreams`,
     parseUpstreamBackend,
     BACKEND_LIST_FORMAT,
   );
   if (backends === null) return `${text}.backends is not a list of Services with integer weights`;
   if (upstreams === null) return `${text}.upstreams is not a list of names with integer weights`;
-  const signature = toCanonicalJson([fields['name'], fields['match']]);
+  const signature = toCanonicalJson([rule.name, rule.match]);
   return { index, text: `${text}.backends`, signature, backends: [...backends, ...upstreams], form: null };
 };
 
 const parseApisixRouteRules: RouteAdapter['rules'] = (object, serviceNames) => {
-  const list = asRecord(object['spec'])['http'] ?? [];
-  if (!Array.isArray(list)) return problem('spec.http is not a list');
+  const rules = listHttpRules(object);
+  if (!Array.isArray(rules)) return problem('spec.http is not a list');
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
-  return parseRouteRules(list, (fields, index) =>
-    isRecord(fields) ? parseHttpRule(fields, index, namespace, serviceNames) : `spec.http[${index}] is not a rule`,
+  return parseRouteRules(rules, (rule, index) =>
+    isRecord(rule) ? parseHttpRule(rule, index, namespace, serviceNames) : `spec.http[${index}] is not a rule`,
   );
 };
 
@@ -247,11 +285,9 @@ const parseApisixRouteRules: RouteAdapter['rules'] = (object, serviceNames) => {
  * Returns true if a rule in `spec.stream` routes to the Service. Like HTTP backends, stream backends are in the route's
  * own namespace.
  */
-const hasStreamRuleForService = ({ metadata, ...object }: KubeObject, { namespace, service }: ServiceNames): boolean =>
-  (metadata.namespace ?? namespace) === namespace &&
-  asArray(asRecord(object['spec'])['stream']).some(
-    (stream) => asRecord(asRecord(stream)['backend'])['serviceName'] === service,
-  );
+const hasStreamRuleForService = (object: KubeObject, { namespace, service }: ServiceNames): boolean =>
+  (object.metadata.namespace ?? namespace) === namespace &&
+  (getApisixRouteSpec(object).stream ?? []).some(({ backend }) => backend?.serviceName === service);
 
 const checkStreamRules = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
   if (!hasStreamRuleForService(route.object, serviceNames)) return [];
@@ -268,21 +304,27 @@ const checkStreamRules = (route: WeightedRoute, serviceNames: ServiceNames): rea
  * Rejects a backend that uses a subset. A subset selects stable's pods by label, and the equivalent canary pods cannot
  * be determined.
  */
-const checkBackendSubsets = (route: WeightedRoute): readonly Finding[] =>
-  route.rules.flatMap((rule) =>
-    listBackendsByRole(rule, 'stable').flatMap(({ fields }) =>
-      asString(fields['subset'])
-        ? [
-            createRouteFinding(
-              'apisix-subset',
-              route,
-              `: ${rule.text} uses a subset of the Service`,
-              'Route to the whole Service. The canary gets its own Service.',
-            ),
-          ]
-        : [],
-    ),
-  );
+const checkBackendSubsets = (route: WeightedRoute): readonly Finding[] => {
+  const findings: Finding[] = [];
+  for (const rule of route.rules) {
+    for (const { fields } of listBackendsByRole(rule, 'stable')) {
+      const backend: ApisixBackend = fields;
+      if (!backend.subset) continue;
+      findings.push(
+        createRouteFinding(
+          'apisix-subset',
+          route,
+          `: ${rule.text} uses a subset of the Service`,
+          'Route to the whole Service. The canary gets its own Service.',
+        ),
+      );
+    }
+  }
+  return findings;
+};
+
+const hasTrafficSplitPlugin = (rule: ApisixHttpRule | undefined): boolean =>
+  (rule?.plugins ?? []).some(({ name, enable }) => name === 'traffic-split' && enable === true);
 
 /**
  * The controller implements weights with the `traffic-split` plugin on an APISIX service, and a route's own plugin of
@@ -293,11 +335,7 @@ const checkBackendSubsets = (route: WeightedRoute): readonly Finding[] =>
 const checkTrafficSplitPlugin = (route: WeightedRoute): readonly Finding[] =>
   route.rules
     .filter(hasStableBackend)
-    .filter(({ index }) =>
-      asArray(asRecord(asArray(asRecord(route.object['spec'])['http'])[index])['plugins'])
-        .map(asRecord)
-        .some(({ name, enable }) => name === 'traffic-split' && enable === true),
-    )
+    .filter(({ index }) => hasTrafficSplitPlugin(listHttpRules(route.object)[index]))
     .map(({ index }) =>
       createRouteFinding(
         'apisix-traffic-split-plugin',
@@ -322,85 +360,93 @@ const buildTransientErrorsFinding = (route: WeightedRoute): Finding =>
   );
 
 const checkApisixRoute: NonNullable<RouteAdapter['check']> = (route, serviceNames, isRolloutStarted) => {
+  const findings: Finding[] = [];
   const condition = findAcceptedCondition(route);
-  const isRejected = condition !== null && condition['status'] === 'False';
-  return [
-    ...(isRejected
-      ? [createRouteFinding('route-not-accepted', route, ` is not accepted: ${formatControllerMessage(condition)}`)]
-      : []),
-    ...(isRolloutStarted
-      ? []
-      : [
-          buildTransientErrorsFinding(route),
-          ...checkStreamRules(route, serviceNames),
-          ...checkBackendSubsets(route),
-          ...checkTrafficSplitPlugin(route),
-        ]),
-  ];
+  if (condition?.['status'] === 'False') {
+    findings.push(
+      createRouteFinding('route-not-accepted', route, ` is not accepted: ${formatControllerMessage(condition)}`),
+    );
+  }
+  if (isRolloutStarted) return findings;
+
+  findings.push(
+    buildTransientErrorsFinding(route),
+    ...checkStreamRules(route, serviceNames),
+    ...checkBackendSubsets(route),
+    ...checkTrafficSplitPlugin(route),
+  );
+  return findings;
 };
 
-const listApisixUpstreamRefs = ({ namespace }: Target, service: string | null | undefined): readonly ObjectRef[] =>
-  service == null ? [] : [createObjectRef(APISIX_UPSTREAM, namespace, service)];
+const buildApisixUpstreamRef = ({ namespace }: Target, service: string | null | undefined): ObjectRef | null =>
+  service == null ? null : createObjectRef(APISIX_UPSTREAM, namespace, service);
 
-const getSpec = (object: KubeObject): UnknownRecord => asRecord(object['spec']);
-
-/** Lists the names of the top-level spec fields that differ between two objects. */
-const listDifferingSpecFields = (upstream: KubeObject, otherUpstream: KubeObject): readonly string[] =>
-  [...new Set([...Object.keys(getSpec(upstream)), ...Object.keys(getSpec(otherUpstream))])].filter(
-    (key) => toCanonicalJson(getSpec(upstream)[key] ?? null) !== toCanonicalJson(getSpec(otherUpstream)[key] ?? null),
-  );
+/** Lists the names of the top-level spec fields that differ between two ApisixUpstreams. */
+const listDifferingSpecFields = (upstream: KubeObject, otherUpstream: KubeObject): readonly string[] => {
+  const spec = asRecord(upstream['spec']);
+  const otherSpec = asRecord(otherUpstream['spec']);
+  const keys = new Set([...Object.keys(spec), ...Object.keys(otherSpec)]);
+  return [...keys].filter((key) => toCanonicalJson(spec[key] ?? null) !== toCanonicalJson(otherSpec[key] ?? null));
+};
 
 /**
  * Consistent hashing does not pin users to a version, because APISIX chooses the upstream by weight alone:
  * https://github.com/apache/apisix at f519a0f (apisix/plugins/traffic-split.lua).
  */
-const usesConsistentHashing = (upstream: KubeObject): boolean =>
-  [getSpec(upstream), ...asArray(getSpec(upstream)['portLevelSettings']).map(asRecord)].some(
-    ({ loadbalancer }) => asRecord(loadbalancer)['type'] === 'chash',
-  );
+const usesConsistentHashing = (upstream: KubeObject): boolean => {
+  const spec = getApisixUpstreamSpec(upstream);
+  return [spec, ...(spec.portLevelSettings ?? [])].some(({ loadbalancer }) => loadbalancer?.type === 'chash');
+};
 
 /**
  * Checks that the canary Service has the same ApisixUpstream settings as stable. Otherwise APISIX would connect to the
  * two versions differently.
  */
 const checkCanaryApisixUpstream: NonNullable<WeightedRouterDefinition['checkRelated']> = (cache, target) => {
-  const [stable] = listApisixUpstreamRefs(target, target.service);
-  const [canary] = listApisixUpstreamRefs(target, target.canaryService);
-  const [stableUpstream, canaryUpstream] = [stable, canary].map((ref) =>
-    ref === undefined ? null : getCachedObject(cache, ref),
-  );
-  if (stable === undefined || canary === undefined || stableUpstream == null) return [];
+  const stable = buildApisixUpstreamRef(target, target.service);
+  const canary = buildApisixUpstreamRef(target, target.canaryService);
+  if (stable === null || canary === null) return [];
+  const stableUpstream = getCachedObject(cache, stable);
+  if (stableUpstream === null) return [];
 
-  const affinityFindings = usesConsistentHashing(stableUpstream)
-    ? [buildPodAffinityFinding({ ref: stable }, 'loadbalancer chash')]
-    : [];
-  if (target.companions.some(({ ref }) => toCacheKey(ref) === toCacheKey(canary))) return affinityFindings;
-  if (canaryUpstream == null)
-    return [
-      createFinding(
-        'apisix-upstream-mismatch',
-        formatObjectRef(stable),
-        `${formatObjectRef(stable)} configures connections to the stable Service, but the canary Service has no ApisixUpstream`,
-        `Set \`copy: ${stable.kind}\` to copy it for the rollout, or create a permanent ${formatObjectRef(canary)} with the same spec.`,
-        { allow: `${stable.kind}/${stable.name}` },
-      ),
-      ...affinityFindings,
-    ];
-  const fields = listDifferingSpecFields(stableUpstream, canaryUpstream);
-  if (fields.length === 0) return affinityFindings;
-  const message = `${formatObjectRef(canary)} differs from ${formatObjectRef(stable)} in ${fields.slice(0, 5).join(', ')}`;
-  const advice = `Give it the same spec, or delete it and set \`copy: ${stable.kind}\`.`;
-  return [
-    createFinding('apisix-upstream-mismatch', formatObjectRef(stable), message, advice, { severity: 'warning' }),
-    ...affinityFindings,
-  ];
+  const findings: Finding[] = [];
+  const isCopiedByRollout = target.companions.some(({ ref }) => toCacheKey(ref) === toCacheKey(canary));
+  if (!isCopiedByRollout) {
+    const canaryUpstream = getCachedObject(cache, canary);
+    const differingFields = canaryUpstream === null ? [] : listDifferingSpecFields(stableUpstream, canaryUpstream);
+    if (canaryUpstream === null) {
+      findings.push(
+        createFinding(
+          'apisix-upstream-mismatch',
+          formatObjectRef(stable),
+          `${formatObjectRef(stable)} configures connections to the stable Service, but the canary Service has no ApisixUpstream`,
+          `Set \`copy: ${stable.kind}\` to copy it for the rollout, or create a permanent ${formatObjectRef(canary)} with the same spec.`,
+          { allow: `${stable.kind}/${stable.name}` },
+        ),
+      );
+    } else if (differingFields.length > 0) {
+      findings.push(
+        createFinding(
+          'apisix-upstream-mismatch',
+          formatObjectRef(stable),
+          `${formatObjectRef(canary)} differs from ${formatObjectRef(stable)} in ${differingFields.slice(0, 5).join(', ')}`,
+          `Give it the same spec, or delete it and set \`copy: ${stable.kind}\`.`,
+          { severity: 'warning' },
+        ),
+      );
+    }
+  }
+  if (usesConsistentHashing(stableUpstream)) {
+    findings.push(buildPodAffinityFinding({ ref: stable }, 'loadbalancer chash'));
+  }
+  return findings;
 };
 
 /** The preview pod has its own Service, which also needs an ApisixUpstream if stable has one. */
 const checkPreviewApisixUpstream: NonNullable<WeightedRouterDefinition['checkRelated']> = (cache, target) => {
-  const [stable] = listApisixUpstreamRefs(target, target.service);
-  const [preview] = listApisixUpstreamRefs(target, target.preview?.own?.service);
-  if (stable === undefined || preview === undefined || getCachedObject(cache, stable) === null) return [];
+  const stable = buildApisixUpstreamRef(target, target.service);
+  const preview = buildApisixUpstreamRef(target, target.preview?.own?.service);
+  if (stable === null || preview === null || getCachedObject(cache, stable) === null) return [];
   if (getCachedObject(cache, preview) !== null) return [];
   return [
     createFinding(
@@ -440,9 +486,9 @@ const apisixWeightedRouter = createWeightedRouter({
     },
   ],
   reads: (target) =>
-    [target.service, target.canaryService, target.preview?.own?.service].flatMap((name) =>
-      listApisixUpstreamRefs(target, name),
-    ),
+    [target.service, target.canaryService, target.preview?.own?.service]
+      .map((service) => buildApisixUpstreamRef(target, service))
+      .filter((ref) => ref !== null),
   checkRelated: (cache, target) => [
     ...checkCanaryApisixUpstream(cache, target),
     ...checkPreviewApisixUpstream(cache, target),

@@ -1,6 +1,6 @@
 import type { Finding } from '../findings/finding.ts';
 import { createFinding } from '../findings/finding.ts';
-import { findStatusCondition } from '../kube/objects/conditions.ts';
+import { findStatusCondition, isConditionTrue } from '../kube/objects/conditions.ts';
 import { buildAddOperation } from '../kube/objects/json-patch.ts';
 import {
   createObjectRef,
@@ -12,7 +12,7 @@ import {
 } from '../kube/objects/objects.ts';
 import type { Target } from '../model/plan.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
-import { asCount, asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
+import { asRecord, isRecord, toCanonicalJson } from '../util/shape.ts';
 import { problem } from '../util/units.ts';
 import { buildSplitsConnectionsFinding, createRouteFinding } from './base/findings.ts';
 import { createRouteKind } from './base/kinds.ts';
@@ -26,7 +26,7 @@ import {
   parseBackendList,
   parseRouteRules,
 } from './base/weighted/entries.ts';
-import { createWeightedRouter } from './base/weighted/router.ts';
+import { createWeightedRouter, type WeightedRouterDefinition } from './base/weighted/router.ts';
 import { hasStableBackend } from './base/weighted/rules.ts';
 
 const API_VERSION = 'appmesh.k8s.aws/v1beta2';
@@ -34,46 +34,85 @@ const API_VERSION = 'appmesh.k8s.aws/v1beta2';
 const VIRTUAL_ROUTER = createRouteKind(API_VERSION, 'VirtualRouter', 'virtualrouters');
 const VIRTUAL_NODE: ResourceKind = { apiVersion: API_VERSION, kind: 'VirtualNode', plural: 'virtualnodes' };
 
+interface WeightedTarget {
+  readonly virtualNodeRef?: { readonly name?: string; readonly namespace?: string };
+  readonly virtualNodeARN?: string;
+  readonly port?: number;
+}
+
+interface ProtocolRoute {
+  readonly match?: unknown;
+  readonly action?: { readonly weightedTargets?: readonly WeightedTarget[] };
+}
+
+interface VirtualRouterRoute {
+  readonly name?: string;
+  readonly httpRoute?: ProtocolRoute;
+  readonly http2Route?: ProtocolRoute;
+  readonly grpcRoute?: ProtocolRoute;
+  readonly tcpRoute?: ProtocolRoute;
+}
+
+interface VirtualRouterSpec {
+  readonly routes?: readonly VirtualRouterRoute[];
+}
+
+interface VirtualRouterStatus {
+  readonly observedGeneration?: number;
+}
+
+interface VirtualNodeSpec {
+  readonly listeners?: unknown;
+  readonly backends?: unknown;
+  readonly backendDefaults?: unknown;
+}
+
+const getVirtualRouterSpec = (object: KubeObject): VirtualRouterSpec => asRecord(object['spec']);
+const getVirtualNodeSpec = (object: KubeObject): VirtualNodeSpec => asRecord(object['spec']);
+
 /**
  * Each App Mesh route has exactly one of these protocol fields:
  * https://aws.github.io/aws-app-mesh-controller-for-k8s/reference/api_spec/
  */
 const PROTOCOLS = ['httpRoute', 'http2Route', 'grpcRoute', 'tcpRoute'] as const;
 
+const findRouteProtocol = (route: VirtualRouterRoute | undefined): (typeof PROTOCOLS)[number] | undefined =>
+  PROTOCOLS.find((protocol) => isRecord(route?.[protocol]));
+
 const createWeightedTargetParser =
   (routerNamespace: string, serviceNames: ServiceNames) =>
-  (entry: UnknownRecord): BackendDescription | null => {
-    const node = asRecord(entry['virtualNodeRef']);
-    const name = asString(node['name']);
-    const arn = asString(entry['virtualNodeARN']);
-    const port = asCount(entry['port']);
-    const key = toCanonicalJson([arn, node['namespace'] ?? routerNamespace, name, port]);
-    if (name === null) return arn === null ? null : { role: 'foreign', name: arn, pair: '', key, identity: [] };
+  ({ virtualNodeRef, virtualNodeARN, port }: WeightedTarget): BackendDescription | null => {
+    const name = virtualNodeRef?.name;
+    const namespace = virtualNodeRef?.namespace ?? routerNamespace;
+    const key = toCanonicalJson([virtualNodeARN ?? null, namespace, name ?? null, port ?? null]);
+    if (name === undefined) {
+      if (virtualNodeARN === undefined) return null;
+      return { role: 'foreign', name: virtualNodeARN, pair: '', key, identity: [] };
+    }
     return {
       // A VirtualNode is assumed to have the same name as its Service. A pod gets its proxy from its VirtualNode when
       // it starts.
-      role: classifyBackendService({ name, namespace: asString(node['namespace']) ?? routerNamespace }, serviceNames),
+      role: classifyBackendService({ name, namespace }, serviceNames),
       name,
-      pair: String(port),
+      pair: String(port ?? null),
       key,
       identity: ['/virtualNodeRef/name', '/port'],
     };
   };
 
 const parseVirtualRouterRules: RouteAdapter['rules'] = (object, serviceNames) => {
-  const list = asRecord(object['spec'])['routes'] ?? [];
-  if (!Array.isArray(list)) return problem('spec.routes is not a list');
+  const routes = getVirtualRouterSpec(object).routes ?? [];
+  if (!Array.isArray(routes)) return problem('spec.routes is not a list');
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
-  return parseRouteRules(list, (route, index) => {
-    const protocol = PROTOCOLS.find((key) => isRecord(asRecord(route)[key]));
+  return parseRouteRules<VirtualRouterRoute>(routes, (route, index) => {
+    const protocol = findRouteProtocol(route);
     if (protocol === undefined) return null;
-    const fields = asRecord(asRecord(route)[protocol]);
     const text = `spec.routes[${index}].${protocol}`;
-    const targets = asRecord(fields['action'])['weightedTargets'];
+    const targets = route[protocol]?.action?.weightedTargets;
     const pointer = `/spec/routes/${index}/${protocol}/action/weightedTargets`;
     const backends = parseBackendList(targets, pointer, createWeightedTargetParser(namespace, serviceNames));
     if (backends === null) return `${text}.action.weightedTargets is not a list of nodes with integer weights`;
-    const signature = toCanonicalJson([asRecord(route)['name'], protocol, fields['match']]);
+    const signature = toCanonicalJson([route.name, protocol, route[protocol]?.match]);
     return { index, text, signature, backends, form: null };
   });
 };
@@ -82,11 +121,9 @@ const parseVirtualRouterRules: RouteAdapter['rules'] = (object, serviceNames) =>
  * Returns true if the App Mesh controller has synced the current generation to AWS, and the VirtualRouter is active.
  */
 const isSyncedToAws = ({ object }: WeightedRoute): boolean => {
-  const { observedGeneration } = asRecord(object['status']);
-  const activeCondition = findStatusCondition(object['status'], 'VirtualRouterActive');
-  return (
-    (asCount(observedGeneration) ?? 0) >= (object.metadata.generation ?? 0) && activeCondition?.['status'] === 'True'
-  );
+  const status: VirtualRouterStatus = asRecord(object['status']);
+  const isUpToDate = (status.observedGeneration ?? 0) >= (object.metadata.generation ?? 0);
+  return isUpToDate && isConditionTrue(findStatusCondition(status, 'VirtualRouterActive'));
 };
 
 const verifyVirtualRouterStatus: NonNullable<RouteAdapter['status']> = (route) =>
@@ -94,24 +131,27 @@ const verifyVirtualRouterStatus: NonNullable<RouteAdapter['status']> = (route) =
     ? null
     : { kind: 'pending', waitingFor: `the App Mesh controller to accept ${formatObjectRef(route.ref)}` };
 
-/** An App Mesh controller that has not synced the current spec would not sync a weight either. */
-const checkVirtualRouterActive = (route: WeightedRoute): readonly Finding[] =>
-  isSyncedToAws(route)
-    ? []
-    : [
-        createRouteFinding(
-          'route-not-accepted',
-          route,
-          ' is not active. The App Mesh controller has not synced its current spec to AWS',
-          'Check that the controller is running and can reach the App Mesh control plane.',
-        ),
-      ];
+const checkVirtualRouter: NonNullable<RouteAdapter['check']> = (route, _serviceNames, isRolloutStarted) => {
+  if (isRolloutStarted) return [];
 
-const checkVirtualRouter: NonNullable<RouteAdapter['check']> = (route, _sides, isRolloutStarted) => {
-  const hasTcpRoute = route.rules.some((rule) => rule.text.includes('.tcpRoute') && hasStableBackend(rule));
-  return isRolloutStarted
-    ? []
-    : [...checkVirtualRouterActive(route), ...(hasTcpRoute ? [buildSplitsConnectionsFinding(route)] : [])];
+  const findings: Finding[] = [];
+  // An App Mesh controller that has not synced the current spec would not sync a weight either.
+  if (!isSyncedToAws(route)) {
+    findings.push(
+      createRouteFinding(
+        'route-not-accepted',
+        route,
+        ' is not active. The App Mesh controller has not synced its current spec to AWS',
+        'Check that the controller is running and can reach the App Mesh control plane.',
+      ),
+    );
+  }
+  const { routes } = getVirtualRouterSpec(route.object);
+  const stableRules = route.rules.filter(hasStableBackend);
+  if (stableRules.some(({ index }) => findRouteProtocol(routes?.[index]) === 'tcpRoute')) {
+    findings.push(buildSplitsConnectionsFinding(route));
+  }
+  return findings;
 };
 
 const virtualRouterAdapter: RouteAdapter = {
@@ -123,10 +163,9 @@ const virtualRouterAdapter: RouteAdapter = {
   zeroWeightEntry: true,
   rules: parseVirtualRouterRules,
   insert: (_rule, stable, { canary }, { canaryService }) => {
-    const node = cloneJsonWithChanges(asRecord(stable.fields['virtualNodeRef']), { name: canaryService });
-    return [
-      buildInsertAfterOperation(stable, cloneJsonWithChanges(stable.fields, { virtualNodeRef: node, weight: canary })),
-    ];
+    const stableTarget: WeightedTarget = stable.fields;
+    const virtualNodeRef = { ...stableTarget.virtualNodeRef, name: canaryService };
+    return [buildInsertAfterOperation(stable, cloneJsonWithChanges(stable.fields, { virtualNodeRef, weight: canary }))];
   },
   remove: buildRemoveBackendOperations,
   rename: ({ at }, { service }) => (service === null ? [] : [buildAddOperation(`${at}/virtualNodeRef/name`, service)]),
@@ -148,13 +187,9 @@ const buildVirtualNodeRef = ({ namespace }: Target, service: string | null): Obj
  */
 const CONNECTION_SETTINGS = ['listeners', 'backends', 'backendDefaults'] as const;
 
-const checkVirtualNodeSettings = (
-  stable: KubeObject | null,
-  canary: KubeObject,
-  ref: ObjectRef,
-): readonly Finding[] => {
-  if (stable === null) return [];
-  const [stableSpec, canarySpec] = [asRecord(stable['spec']), asRecord(canary['spec'])];
+const checkVirtualNodeSettings = (stable: KubeObject, canary: KubeObject, ref: ObjectRef): readonly Finding[] => {
+  const stableSpec = getVirtualNodeSpec(stable);
+  const canarySpec = getVirtualNodeSpec(canary);
   const fields = CONNECTION_SETTINGS.filter(
     (key) => toCanonicalJson(stableSpec[key] ?? null) !== toCanonicalJson(canarySpec[key] ?? null),
   );
@@ -176,26 +211,23 @@ const endOfSupportFinding = createFinding(
   'Move the route to the Gateway API (VPC Lattice or another mesh): docs/routers/gateway-api.md.',
 );
 
-const checkCanaryVirtualNode: NonNullable<Parameters<typeof createWeightedRouter>[0]['checkRelated']> = (
-  cache,
-  target,
-) => {
-  const ref = buildVirtualNodeRef(target, target.canaryService);
-  const node = ref === null ? null : getCachedObject(cache, ref);
-  const stableRef = buildVirtualNodeRef(target, target.service);
-  if (ref === null) return [endOfSupportFinding];
-  if (node !== null)
+const checkCanaryVirtualNode: NonNullable<WeightedRouterDefinition['checkRelated']> = (cache, target) => {
+  const canaryRef = buildVirtualNodeRef(target, target.canaryService);
+  if (canaryRef === null) return [];
+  const canaryNode = getCachedObject(cache, canaryRef);
+  if (canaryNode === null) {
     return [
-      endOfSupportFinding,
-      ...checkVirtualNodeSettings(stableRef === null ? null : getCachedObject(cache, stableRef), node, ref),
+      createFinding(
+        'appmesh-node-missing',
+        formatObjectRef(canaryRef),
+        `${formatObjectRef(canaryRef)} does not exist. Canary pods need it for sidecar injection`,
+        `Create it as a copy of VirtualNode ${target.service}, with a podSelector for the canary pods and the hostname of Service ${canaryRef.name}.`,
+      ),
     ];
-  const missingNodeFinding = createFinding(
-    'appmesh-node-missing',
-    formatObjectRef(ref),
-    `${formatObjectRef(ref)} does not exist. Canary pods need it for sidecar injection`,
-    `Create it as a copy of VirtualNode ${target.service}, with a podSelector for the canary pods and the hostname of Service ${ref.name}.`,
-  );
-  return [endOfSupportFinding, missingNodeFinding];
+  }
+  const stableRef = buildVirtualNodeRef(target, target.service);
+  const stableNode = stableRef === null ? null : getCachedObject(cache, stableRef);
+  return stableNode === null ? [] : checkVirtualNodeSettings(stableNode, canaryNode, canaryRef);
 };
 
 /** The router for AWS App Mesh. Each VirtualNode must have the same name as its Service. */
@@ -218,6 +250,6 @@ export const appMeshRouter: TrafficRouter = createWeightedRouter({
     [buildVirtualNodeRef(target, target.canaryService), buildVirtualNodeRef(target, target.service)].filter(
       (ref) => ref !== null,
     ),
-  checkRelated: checkCanaryVirtualNode,
+  checkRelated: (cache, target) => [endOfSupportFinding, ...checkCanaryVirtualNode(cache, target)],
   writes: ['`spec.routes[].*Route.action.weightedTargets[].weight`', 'an entry of `weightedTargets` for the canary'],
 });

@@ -1,9 +1,9 @@
 import type { Finding } from '../findings/finding.ts';
-import { findStatusCondition } from '../kube/objects/conditions.ts';
+import { findStatusCondition, isConditionTrue } from '../kube/objects/conditions.ts';
 import { formatObjectRef, type KubeObject } from '../kube/objects/objects.ts';
 import type { Verification } from '../model/traffic.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../ports/traffic-router.ts';
-import { asArray, asRecord, asString, type UnknownRecord } from '../util/shape.ts';
+import { asRecord, asString } from '../util/shape.ts';
 import { ok, problem } from '../util/units.ts';
 import { createRouteFinding } from './base/findings.ts';
 import type { UnsplittableKindAdapter } from './base/kinds.ts';
@@ -32,37 +32,52 @@ const SERVICE_SPLITTER: SupportedRouteKind = {
 };
 
 /**
- * Consul's Go types omit empty fields and read missing ones as empty, so the two cases are equivalent
- * (api/v1alpha1/servicesplitter_types.go).
+ * The destination of a ServiceSplitter's split or of a ServiceRouter's route. An empty field is equivalent to a missing
+ * one, because Consul's Go types omit empty fields (api/v1alpha1/servicesplitter_types.go).
  */
-const asNonEmptyString = (value: unknown): string | null => asString(value) || null;
+interface ConsulDestination {
+  readonly service?: string;
+  readonly serviceSubset?: string;
+  readonly namespace?: string;
+  readonly partition?: string;
+}
+
+interface ServiceSplitterSpec {
+  readonly splits?: readonly ConsulDestination[];
+}
+
+interface ServiceRouterSpec {
+  readonly routes?: readonly { readonly destination?: ConsulDestination }[];
+}
+
+const getServiceSplitterSpec = (object: KubeObject): ServiceSplitterSpec => asRecord(object['spec']);
+const getServiceRouterSpec = (object: KubeObject): ServiceRouterSpec => asRecord(object['spec']);
 
 /**
  * Returns the Consul service that a split routes to. It defaults to the name of the object itself (ToConsul, Validate).
  */
-const getSplitServiceName = (entry: UnknownRecord, { metadata }: KubeObject): string =>
-  asNonEmptyString(entry['service']) ?? metadata.name;
+const getSplitServiceName = (split: ConsulDestination, { metadata }: KubeObject): string =>
+  split.service || metadata.name;
 
 /**
  * Returns true if a split names a partition, or a Consul namespace other than the object's. Consul Enterprise
  * namespaces may mirror Kubernetes namespaces (namespaces/namespaces.go, ConsulNamespace).
  */
-const targetsOtherNamespaceOrPartition = (entry: UnknownRecord, namespace: string): boolean =>
-  asNonEmptyString(entry['partition']) !== null || (asNonEmptyString(entry['namespace']) ?? namespace) !== namespace;
+const targetsOtherNamespaceOrPartition = (split: ConsulDestination, namespace: string): boolean =>
+  Boolean(split.partition) || (split.namespace || namespace) !== namespace;
 
 const createConsulSplitParser =
   (object: KubeObject, serviceNames: ServiceNames) =>
-  (entry: UnknownRecord): BackendDescription => {
+  (split: ConsulDestination): BackendDescription => {
     const namespace = object.metadata.namespace ?? serviceNames.namespace;
-    const name = getSplitServiceName(entry, object);
-    const scope = [entry['serviceSubset'], entry['namespace'], entry['partition']].map(asNonEmptyString);
+    const name = getSplitServiceName(split, object);
     return {
-      role: targetsOtherNamespaceOrPartition(entry, namespace)
+      role: targetsOtherNamespaceOrPartition(split, namespace)
         ? 'foreign'
         : classifyBackendService({ name, namespace }, serviceNames),
       name,
       pair: '',
-      key: [name, ...scope].join('/'),
+      key: [name, split.serviceSubset, split.namespace, split.partition].join('/'),
       identity: ['/service', '/serviceSubset'],
     };
   };
@@ -74,9 +89,8 @@ const createConsulSplitParser =
 const SPLIT_LIST_FORMAT: BackendListFormat = { weight: 'weight', absent: () => 0, decimals: 2 };
 
 const parseServiceSplitterRules: RouteAdapter['rules'] = (object, serviceNames) => {
-  const { splits } = asRecord(object['spec']);
   const backends = parseBackendList(
-    splits,
+    getServiceSplitterSpec(object).splits,
     '/spec/splits',
     createConsulSplitParser(object, serviceNames),
     SPLIT_LIST_FORMAT,
@@ -99,7 +113,7 @@ const PERMANENT_ERROR_REASONS = ['ExternallyManagedConfigError', 'MigrationFaile
  */
 const verifyServiceSplitterStatus: NonNullable<RouteAdapter['status']> = ({ ref, object }): Verification | null => {
   const syncedCondition = findStatusCondition(object['status'], 'Synced') ?? {};
-  if (syncedCondition['status'] === 'True') return null;
+  if (isConditionTrue(syncedCondition)) return null;
   const text = formatControllerMessage(syncedCondition);
   if (PERMANENT_ERROR_REASONS.includes(asString(syncedCondition['reason']) ?? ''))
     return { kind: 'refused', code: 'route-not-accepted', reason: `Consul rejected ${formatObjectRef(ref)}: ${text}` };
@@ -108,7 +122,7 @@ const verifyServiceSplitterStatus: NonNullable<RouteAdapter['status']> = ({ ref,
 
 const checkSplitterSynced = (route: WeightedRoute): readonly Finding[] => {
   const syncedCondition = findStatusCondition(route.object['status'], 'Synced');
-  if (syncedCondition?.['status'] === 'True') return [];
+  if (isConditionTrue(syncedCondition)) return [];
   const text = syncedCondition === null ? '' : formatControllerMessage(syncedCondition);
   return [
     createRouteFinding(
@@ -126,17 +140,17 @@ const MIGRATE_ENTRY_ANNOTATION = `${GROUP}/migrate-entry`;
  * With the `migrate-entry` annotation, Consul accepts only the config that it already has (configentry_controller.go,
  * ReconcileEntry).
  */
-const checkMigrateEntryAnnotation = (route: WeightedRoute): readonly Finding[] =>
-  route.object.metadata.annotations?.[MIGRATE_ENTRY_ANNOTATION] === 'true'
-    ? [
-        createRouteFinding(
-          'consul-migrate-entry',
-          route,
-          ` has the annotation ${MIGRATE_ENTRY_ANNOTATION}, so Consul ignores changes to it`,
-          'Remove the annotation. The splitter is synced and no longer needs it.',
-        ),
-      ]
-    : [];
+const checkMigrateEntryAnnotation = (route: WeightedRoute): readonly Finding[] => {
+  if (route.object.metadata.annotations?.[MIGRATE_ENTRY_ANNOTATION] !== 'true') return [];
+  return [
+    createRouteFinding(
+      'consul-migrate-entry',
+      route,
+      ` has the annotation ${MIGRATE_ENTRY_ANNOTATION}, so Consul ignores changes to it`,
+      'Remove the annotation. The splitter is synced and no longer needs it.',
+    ),
+  ];
+};
 
 /**
  * Rejects a stable split with a subset, a partition or another namespace, because a copy of it would not route to the
@@ -144,61 +158,61 @@ const checkMigrateEntryAnnotation = (route: WeightedRoute): readonly Finding[] =
  */
 const checkStableSplitScope = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
   const namespace = route.object.metadata.namespace ?? serviceNames.namespace;
-  return asArray(asRecord(route.object['spec'])['splits'])
-    .map(asRecord)
-    .flatMap((entry, index): readonly Finding[] => {
-      const location = `spec.splits[${index}]`;
-      const subset = asNonEmptyString(entry['serviceSubset']);
-      if (getSplitServiceName(entry, route.object) !== serviceNames.service) return [];
-      if (targetsOtherNamespaceOrPartition(entry, namespace))
-        return [
-          createRouteFinding(
-            'consul-split-scope',
-            route,
-            `: ${location} sets a Consul namespace or partition for service ${serviceNames.service}, which may not match Service ${serviceNames.service}`,
-            "Remove `namespace` and `partition` from the split if they match the splitter's own.",
-          ),
-        ];
+  const splits = getServiceSplitterSpec(route.object).splits ?? [];
+  const findings: Finding[] = [];
+  for (const [index, split] of splits.entries()) {
+    if (getSplitServiceName(split, route.object) !== serviceNames.service) continue;
+    const location = `spec.splits[${index}]`;
+    if (targetsOtherNamespaceOrPartition(split, namespace)) {
+      findings.push(
+        createRouteFinding(
+          'consul-split-scope',
+          route,
+          `: ${location} sets a Consul namespace or partition for service ${serviceNames.service}, which may not match Service ${serviceNames.service}`,
+          "Remove `namespace` and `partition` from the split if they match the splitter's own.",
+        ),
+      );
+    } else if (split.serviceSubset) {
       // The subset is defined by stable's ServiceResolver, and the canary is a separate Consul service
       // (agent/consul/discoverychain/compile.go).
-      return subset === null
-        ? []
-        : [
-            createRouteFinding(
-              'consul-split-scope',
-              route,
-              `: ${location} routes to the subset ${subset} of service ${serviceNames.service}, but service ${serviceNames.canaryService} has no subsets`,
-              'Remove `serviceSubset` from the split. The canary is a separate service.',
-            ),
-          ];
-    });
+      findings.push(
+        createRouteFinding(
+          'consul-split-scope',
+          route,
+          `: ${location} routes to the subset ${split.serviceSubset} of service ${serviceNames.service}, but service ${serviceNames.canaryService} has no subsets`,
+          'Remove `serviceSubset` from the split. The canary is a separate service.',
+        ),
+      );
+    }
+  }
+  return findings;
 };
 
 /**
  * Requests to a Consul service are split only by the ServiceSplitter with the same name
  * (agent/consul/discoverychain/compile.go).
  */
-const checkSplitterNameMatchesService = (route: WeightedRoute, { service }: ServiceNames): readonly Finding[] =>
-  route.ref.name === service
-    ? []
-    : [
-        createRouteFinding(
-          'route-partial-split',
-          route,
-          `: only requests to Consul service ${route.ref.name} are split. Requests to service ${service} stay on stable`,
-          `To split all requests, use the ServiceSplitter ${service}. If it does not exist, create it with \`splits: [{ service: ${service}, weight: 100 }]\`.`,
-        ),
-      ];
+const checkSplitterNameMatchesService = (route: WeightedRoute, { service }: ServiceNames): readonly Finding[] => {
+  if (route.ref.name === service) return [];
+  return [
+    createRouteFinding(
+      'route-partial-split',
+      route,
+      `: only requests to Consul service ${route.ref.name} are split. Requests to service ${service} stay on stable`,
+      `To split all requests, use the ServiceSplitter ${service}. If it does not exist, create it with \`splits: [{ service: ${service}, weight: 100 }]\`.`,
+    ),
+  ];
+};
 
-const checkServiceSplitter: NonNullable<RouteAdapter['check']> = (route, serviceNames, isRolloutStarted) =>
-  isRolloutStarted
-    ? checkMigrateEntryAnnotation(route)
-    : [
-        ...checkSplitterSynced(route),
-        ...checkMigrateEntryAnnotation(route),
-        ...checkStableSplitScope(route, serviceNames),
-        ...checkSplitterNameMatchesService(route, serviceNames),
-      ];
+const checkServiceSplitter: NonNullable<RouteAdapter['check']> = (route, serviceNames, isRolloutStarted) => {
+  if (isRolloutStarted) return checkMigrateEntryAnnotation(route);
+  return [
+    ...checkSplitterSynced(route),
+    ...checkMigrateEntryAnnotation(route),
+    ...checkStableSplitScope(route, serviceNames),
+    ...checkSplitterNameMatchesService(route, serviceNames),
+  ];
+};
 
 /**
  * ServiceSplitter weights must add up to 100, may have two decimals, and may be 0
@@ -228,12 +242,9 @@ const serviceRouter: UnsplittableKindAdapter = {
     versions: SERVICE_SPLITTER.versions,
   },
   routesToService: (object, { name }) =>
-    asArray(asRecord(object['spec'])['routes'])
-      .map((route) => asRecord(asRecord(route)['destination']))
-      .some(
-        (destination) =>
-          asNonEmptyString(destination['serviceSubset']) !== null && getSplitServiceName(destination, object) === name,
-      ),
+    (getServiceRouterSpec(object).routes ?? []).some(
+      ({ destination }) => destination?.serviceSubset && getSplitServiceName(destination, object) === name,
+    ),
 };
 
 /**

@@ -5,7 +5,7 @@ import { buildLabelsForCopy } from '../kube/objects/tracking.ts';
 import { buildCohortCookiePattern } from '../model/cohort-text.ts';
 import type { Cohort } from '../model/traffic.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../ports/traffic-router.ts';
-import { asCount, asRecord, asString, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
+import { asCount, asRecord, asString, toCanonicalJson } from '../util/shape.ts';
 import { type Json, ok, problem } from '../util/units.ts';
 import { buildPodAffinityFinding, createRouteFinding } from './base/findings.ts';
 import type { UnsplittableKindAdapter } from './base/kinds.ts';
@@ -16,21 +16,57 @@ import { createSiblingRouter, toRouteChangedWarnings } from './base/sibling/rout
 import { truncateQuotedText } from './base/status.ts';
 import { cloneJsonWithChanges } from './base/weighted/entries.ts';
 
-const getSpec = (object: KubeObject): UnknownRecord => asRecord(object['spec']);
+/**
+ * The fields of a Mapping or TCPMapping that the router reads. The values are narrowed where they are used, because
+ * the v2 API accepts several types for some fields, such as `true` in place of a header's value.
+ */
+interface MappingSpec {
+  readonly service?: unknown;
+  readonly weight?: unknown;
+  readonly ambassador_id?: unknown;
+  readonly hostname?: unknown;
+  readonly host?: unknown;
+  readonly host_regex?: unknown;
+  readonly prefix?: unknown;
+  readonly prefix_regex?: unknown;
+  readonly prefix_exact?: unknown;
+  readonly method?: unknown;
+  readonly method_regex?: unknown;
+  readonly headers?: unknown;
+  readonly regex_headers?: unknown;
+  readonly query_parameters?: unknown;
+  readonly regex_query_parameters?: unknown;
+  readonly precedence?: unknown;
+  readonly shadow?: unknown;
+  readonly host_redirect?: unknown;
+  readonly stats_name?: unknown;
+  readonly resolver?: unknown;
+  readonly auto_host_rewrite?: unknown;
+  readonly add_linkerd_headers?: unknown;
+  readonly load_balancer?: { readonly policy?: unknown };
+}
+
+interface MappingStatus {
+  readonly state?: string;
+  readonly reason?: string;
+}
+
+const getMappingSpec = (object: KubeObject): MappingSpec => asRecord(object['spec']);
+const getMappingStatus = (object: KubeObject): MappingStatus => asRecord(object['status']);
 
 /**
  * The parts of a Mapping's `service`, such as `https://checkout.shop:443` (irbasemapping.py, normalize_service_name).
  */
-export interface MappingServiceAddress {
+interface MappingServiceAddress {
   readonly scheme: string;
   readonly host: string;
   readonly port: string;
 }
 
 /** Parses a Mapping's `service` field. Returns null if it is not a valid address. */
-const parseMappingServiceAddress = (mapping: UnknownRecord): MappingServiceAddress | null => {
+const parseMappingServiceAddress = (mapping: MappingSpec): MappingServiceAddress | null => {
   const [, scheme = '', host = '', port = ''] =
-    /^([a-z][a-z0-9+.-]*:\/\/)?([a-z0-9.-]+)(:\d{1,5})?$/i.exec(asString(mapping['service']) ?? '') ?? [];
+    /^([a-z][a-z0-9+.-]*:\/\/)?([a-z0-9.-]+)(:\d{1,5})?$/i.exec(asString(mapping.service) ?? '') ?? [];
   return host === '' ? null : { scheme, host, port };
 };
 
@@ -42,15 +78,12 @@ const formatAddressForService = ({ scheme, host, port }: MappingServiceAddress, 
  * Adds the cohort's header or cookie match to a Mapping. A regex must match the whole header value, because Envoy uses
  * safe_regex.
  */
-const withCohortCondition = (spec: UnknownRecord, cohort: Cohort): UnknownRecord => {
-  const [field, name, value] =
-    cohort.kind === 'header'
-      ? ['headers', cohort.name, cohort.value]
-      : ['regex_headers', 'Cookie', buildCohortCookiePattern(cohort)];
-  return { ...spec, [field]: { ...asRecord(spec[field]), [name]: value } };
+const withCohortCondition = (spec: MappingSpec, cohort: Cohort): MappingSpec => {
+  if (cohort.kind === 'header') return { ...spec, headers: { ...asRecord(spec.headers), [cohort.name]: cohort.value } };
+  return { ...spec, regex_headers: { ...asRecord(spec.regex_headers), Cookie: buildCohortCookiePattern(cohort) } };
 };
 
-const hasHeaderCondition = ({ headers, regex_headers }: UnknownRecord, name: string): boolean =>
+const hasHeaderCondition = ({ headers, regex_headers }: MappingSpec, name: string): boolean =>
   [headers, regex_headers]
     .flatMap((conditions) => Object.keys(asRecord(conditions)))
     .some((header) => header.toLowerCase() === name.toLowerCase());
@@ -61,32 +94,35 @@ const sumConditionLengths = (conditions: unknown, isPattern = false): number =>
     0,
   );
 
-const getMappingHost = ({ hostname, host }: UnknownRecord): string => asString(hostname) ?? asString(host) ?? '';
+const getMappingHost = ({ hostname, host }: MappingSpec): string => asString(hostname) ?? asString(host) ?? '';
 
 /**
  * Among Mappings with the same prefix, Emissary prefers the longest header conditions, and then the longest query
  * parameter conditions. Host and method count as headers. https://github.com/emissary-ingress/emissary at v4.1.0
  * (ir/irhttpmapping.py, _route_weight)
  */
-const computeMappingPrecedence = (spec: UnknownRecord): readonly [headers: number, parameters: number] => {
-  const [host, method] = [getMappingHost(spec), asString(spec['method'])];
+const computeMappingPrecedence = (spec: MappingSpec): { readonly headers: number; readonly parameters: number } => {
+  const host = getMappingHost(spec);
+  const method = asString(spec.method);
   const exactHeaders = {
     ...(host === '' ? {} : { ':authority': host }),
     ...(method === null ? {} : { ':method': method }),
-    ...asRecord(spec['headers']),
+    ...asRecord(spec.headers),
   };
-  return [
-    sumConditionLengths(exactHeaders) + sumConditionLengths(spec['regex_headers'], true),
-    sumConditionLengths(spec['query_parameters']) + sumConditionLengths(spec['regex_query_parameters'], true),
-  ];
+  return {
+    headers: sumConditionLengths(exactHeaders) + sumConditionLengths(spec.regex_headers, true),
+    parameters: sumConditionLengths(spec.query_parameters) + sumConditionLengths(spec.regex_query_parameters, true),
+  };
 };
 
-const hasHigherPrecedence = (spec: UnknownRecord, otherSpec: UnknownRecord): boolean => {
-  const [a, b] = [computeMappingPrecedence(spec), computeMappingPrecedence(otherSpec)];
-  return a[0] > b[0] || (a[0] === b[0] && a[1] > b[1]);
+const hasHigherPrecedence = (spec: MappingSpec, otherSpec: MappingSpec): boolean => {
+  const precedence = computeMappingPrecedence(spec);
+  const otherPrecedence = computeMappingPrecedence(otherSpec);
+  if (precedence.headers !== otherPrecedence.headers) return precedence.headers > otherPrecedence.headers;
+  return precedence.parameters > otherPrecedence.parameters;
 };
 
-const mayShareHost = (spec: UnknownRecord, otherSpec: UnknownRecord): boolean => {
+const mayShareHost = (spec: MappingSpec, otherSpec: MappingSpec): boolean => {
   const hosts = [getMappingHost(spec), getMappingHost(otherSpec)];
   return hosts[0] === hosts[1] || hosts.some((host) => host === '' || host.includes('*'));
 };
@@ -98,7 +134,7 @@ const mayShareHost = (spec: UnknownRecord, otherSpec: UnknownRecord): boolean =>
 const previewRoute: PreviewRouteAdapter = {
   handlesKind: ({ kind }) => kind === 'Mapping',
   copy: (object, _service, cohort) => {
-    const { weight: _weight, stats_name, ...spec } = getSpec(object);
+    const { weight: _weight, stats_name, ...spec } = getMappingSpec(object);
     const header = cohort.kind === 'header' ? cohort.name : 'Cookie';
     if (hasHeaderCondition(spec, header)) return problem(`it already matches on the header ${header}`);
     // The preview needs its own `stats_name`, because Envoy would merge the metrics of two clusters with the same name.
@@ -107,44 +143,43 @@ const previewRoute: PreviewRouteAdapter = {
     return ok({ labels: buildLabelsForCopy(object), fields: { spec: copy } });
   },
   address: (object) => {
-    const spec = getSpec(object);
-    const isPattern = [spec['host_regex'], spec['prefix_regex']].includes(true);
-    return isPattern ? null : formatPublicAddress(getMappingHost(spec), spec['prefix']);
+    const spec = getMappingSpec(object);
+    const isPattern = [spec.host_regex, spec.prefix_regex].includes(true);
+    return isPattern ? null : formatPublicAddress(getMappingHost(spec), spec.prefix);
   },
   /** A Mapping with the same prefix and different conditions would lose the requests that also match the preview. */
   describeObstacle: ({ object, siblings }, cohort) => {
-    const spec = getSpec(object);
+    const spec = getMappingSpec(object);
     const copy = withCohortCondition(spec, cohort);
     const conflictingMapping = siblings.find((sibling) => {
-      const otherSpec = getSpec(sibling);
+      const otherSpec = getMappingSpec(sibling);
       return (
-        otherSpec['prefix'] === spec['prefix'] &&
-        (asCount(otherSpec['precedence']) ?? 0) === (asCount(spec['precedence']) ?? 0) &&
-        otherSpec['shadow'] !== true &&
+        otherSpec.prefix === spec.prefix &&
+        (asCount(otherSpec.precedence) ?? 0) === (asCount(spec.precedence) ?? 0) &&
+        otherSpec.shadow !== true &&
         mayShareHost(spec, otherSpec) &&
         hasHigherPrecedence(otherSpec, spec) &&
         !hasHigherPrecedence(otherSpec, copy)
       );
     });
-    return conflictingMapping === undefined
-      ? null
-      : `Mapping ${conflictingMapping.metadata.name} has the same prefix with its own conditions, and would lose requests that match both`;
+    if (conflictingMapping === undefined) return null;
+    return `Mapping ${conflictingMapping.metadata.name} has the same prefix with its own conditions, and would lose requests that match both`;
   },
   names: (copy) => {
-    const address = parseMappingServiceAddress(getSpec(copy));
-    return address === null
-      ? []
-      : [['/spec/service', address.host.split('.')[0] ?? '', (service) => formatAddressForService(address, service)]];
+    const address = parseMappingServiceAddress(getMappingSpec(copy));
+    if (address === null) return [];
+    return [
+      ['/spec/service', address.host.split('.')[0] ?? '', (service) => formatAddressForService(address, service)],
+    ];
   },
   status: ({ object }) => {
-    const { state, reason } = asRecord(object['status']);
-    return state === 'Inactive'
-      ? {
-          kind: 'refused',
-          code: 'route-not-accepted',
-          reason: `Emissary rejected the preview Mapping: ${asString(reason) ?? ''}`,
-        }
-      : null;
+    const { state, reason } = getMappingStatus(object);
+    if (state !== 'Inactive') return null;
+    return {
+      kind: 'refused',
+      code: 'route-not-accepted',
+      reason: `Emissary rejected the preview Mapping: ${reason ?? ''}`,
+    };
   },
 };
 
@@ -176,48 +211,41 @@ const MATCH_FIELDS = [
   'precedence',
 ] as const;
 
-const listMatchFieldValues = (spec: UnknownRecord): readonly unknown[] => MATCH_FIELDS.map((key) => spec[key] ?? null);
+const listMatchFieldValues = (spec: MappingSpec): readonly unknown[] => MATCH_FIELDS.map((key) => spec[key] ?? null);
 
 /**
  * Computes the key by which Emissary groups Mappings (irhttpmapping.py, _group_id). It ignores whether host and prefix
  * are regexes. Mappings without a host belong to the Hosts that select their labels.
  */
 const computeMappingGroupKey = (object: KubeObject): string => {
-  const spec = getSpec(object);
-  const host = asString(spec['hostname']) ?? asString(spec['host']);
+  const spec = getMappingSpec(object);
+  const host = asString(spec.hostname) ?? asString(spec.host);
   const labels = object.metadata.labels ?? {};
   return toCanonicalJson([
     host === '*' ? null : host,
     host === null && Object.keys(labels).length > 0 ? labels : null,
-    spec['prefix'],
-    asString(spec['method']) ?? 'GET',
-    [spec['headers'], spec['regex_headers']].map(asRecord),
-    [spec['query_parameters'], spec['regex_query_parameters']].map(asRecord),
-    spec['precedence'] ?? 0,
+    spec.prefix,
+    asString(spec.method) ?? 'GET',
+    [spec.headers, spec.regex_headers].map(asRecord),
+    [spec.query_parameters, spec.regex_query_parameters].map(asRecord),
+    spec.precedence ?? 0,
   ]);
 };
 
 /** Returns false for shadow and redirect Mappings, whose Service does not serve responses to users. */
-const isServingMapping = ({ shadow, host_redirect }: UnknownRecord): boolean =>
-  shadow !== true && host_redirect !== true;
+const isServingMapping = ({ shadow, host_redirect }: MappingSpec): boolean => shadow !== true && host_redirect !== true;
 
-const formatHostAndPrefix = ({ hostname, host, prefix }: UnknownRecord): string => {
-  return truncateQuotedText(`${asString(hostname) ?? asString(host) ?? '*'}${asString(prefix) ?? ''}`, 80);
-};
+const formatHostAndPrefix = ({ hostname, host, prefix }: MappingSpec): string =>
+  truncateQuotedText(`${asString(hostname) ?? asString(host) ?? '*'}${asString(prefix) ?? ''}`, 80);
 
 const findMappingLocations: SiblingRouteAdapter['findLocations'] = (object, namespace, service) => {
-  const spec = getSpec(object);
-  const address = parseMappingServiceAddress(spec);
-  if (asString(spec['service']) === null || asString(spec['prefix']) === null)
+  const spec = getMappingSpec(object);
+  if (asString(spec.service) === null || asString(spec.prefix) === null)
     return problem('spec.service or spec.prefix is missing');
-  const serviceHost = address === null ? null : parseServiceHost(address.host, object.metadata.namespace ?? namespace);
-  if (
-    address === null ||
-    !isServingMapping(spec) ||
-    serviceHost?.name !== service ||
-    serviceHost.namespace !== namespace
-  )
-    return ok([]);
+  const address = parseMappingServiceAddress(spec);
+  if (address === null || !isServingMapping(spec)) return ok([]);
+  const serviceHost = parseServiceHost(address.host, object.metadata.namespace ?? namespace);
+  if (serviceHost?.name !== service || serviceHost.namespace !== namespace) return ok([]);
   return ok([
     {
       text: formatHostAndPrefix(spec),
@@ -235,7 +263,7 @@ const findMappingLocations: SiblingRouteAdapter['findLocations'] = (object, name
 const NO_LINKERD_HEADERS = { add_linkerd_headers: false };
 
 const buildCanaryMappingSpec = (object: KubeObject, canaryService: string): Json => {
-  const { weight: _weight, stats_name, ...spec } = getSpec(object);
+  const { weight: _weight, stats_name, ...spec } = getMappingSpec(object);
   const address = parseMappingServiceAddress(spec);
   const service = address === null ? null : formatAddressForService(address, canaryService);
   // The canary needs its own `stats_name`, because Envoy would merge the metrics of two clusters with the same name.
@@ -245,17 +273,17 @@ const buildCanaryMappingSpec = (object: KubeObject, canaryService: string): Json
 
 const WEIGHT_POINTER = '/spec/weight';
 
-const checkStableMappingUnweighted = (userRoute: UserRoute): readonly Finding[] =>
-  getSpec(userRoute.object)['weight'] === undefined
-    ? []
-    : [
-        createRouteFinding(
-          'emissary-mapping-group',
-          userRoute,
-          " has a weight. Stable's Mapping must be unweighted to get the remaining traffic",
-          'Remove `spec.weight` and the other Mappings for this prefix.',
-        ),
-      ];
+const checkStableMappingUnweighted = (userRoute: UserRoute): readonly Finding[] => {
+  if (getMappingSpec(userRoute.object).weight === undefined) return [];
+  return [
+    createRouteFinding(
+      'emissary-mapping-group',
+      userRoute,
+      " has a weight. Stable's Mapping must be unweighted to get the remaining traffic",
+      'Remove `spec.weight` and the other Mappings for this prefix.',
+    ),
+  ];
+};
 
 /**
  * Emissary's built-in resolvers, which look up Services in Kubernetes (ir/irserviceresolver.py,
@@ -268,61 +296,52 @@ const BUILT_IN_RESOLVERS = ['endpoint', 'kubernetes-endpoint', 'kubernetes-servi
  * correct.
  */
 const checkMappingBackendSettings = (userRoute: UserRoute): readonly Finding[] => {
-  const { resolver, auto_host_rewrite, add_linkerd_headers, load_balancer } = getSpec(userRoute.object);
-  const policy = asString(asRecord(load_balancer)['policy']) ?? '';
-  return [
-    ...(BUILT_IN_RESOLVERS.includes(asString(resolver) ?? 'endpoint')
-      ? []
-      : [
-          createRouteFinding(
-            'emissary-resolver',
-            userRoute,
-            ' uses a custom resolver. A ConsulResolver cannot resolve the canary Service',
-            'If it is a ConsulResolver, use `route: replicas`.',
-          ),
-        ]),
-    // With `auto_host_rewrite`, the Host header becomes the name under which the pods were resolved
-    // (envoy/v3/v3route.py).
-    ...(auto_host_rewrite === true
-      ? [
-          createRouteFinding(
-            'emissary-host-rewrite',
-            userRoute,
-            " has `auto_host_rewrite`, so requests to the canary get the canary Service's name as their Host header",
-            'If the application reads the Host header, use `host_rewrite`, which applies to both versions.',
-          ),
-        ]
-      : []),
-    ...(add_linkerd_headers === true
-      ? [
-          createRouteFinding(
-            'mesh-destination-header',
-            userRoute,
-            ' has `add_linkerd_headers`, so a Linkerd proxy in ingress mode sends every request to stable',
-            "Inject Emissary's Linkerd proxy without `ingress` mode, or the canary gets no requests.",
-          ),
-        ]
-      : []),
-    ...(['ring_hash', 'maglev'].includes(policy)
-      ? [buildPodAffinityFinding(userRoute, `load_balancer ${policy}`)]
-      : []),
-  ];
+  const { resolver, auto_host_rewrite, add_linkerd_headers, load_balancer } = getMappingSpec(userRoute.object);
+  const findings: Finding[] = [];
+  if (!BUILT_IN_RESOLVERS.includes(asString(resolver) ?? 'endpoint')) {
+    findings.push(
+      createRouteFinding(
+        'emissary-resolver',
+        userRoute,
+        ' uses a custom resolver. A ConsulResolver cannot resolve the canary Service',
+        'If it is a ConsulResolver, use `route: replicas`.',
+      ),
+    );
+  }
+  // With `auto_host_rewrite`, the Host header becomes the name under which the pods were resolved
+  // (envoy/v3/v3route.py).
+  if (auto_host_rewrite === true) {
+    findings.push(
+      createRouteFinding(
+        'emissary-host-rewrite',
+        userRoute,
+        " has `auto_host_rewrite`, so requests to the canary get the canary Service's name as their Host header",
+        'If the application reads the Host header, use `host_rewrite`, which applies to both versions.',
+      ),
+    );
+  }
+  if (add_linkerd_headers === true) {
+    findings.push(
+      createRouteFinding(
+        'mesh-destination-header',
+        userRoute,
+        ' has `add_linkerd_headers`, so a Linkerd proxy in ingress mode sends every request to stable',
+        "Inject Emissary's Linkerd proxy without `ingress` mode, or the canary gets no requests.",
+      ),
+    );
+  }
+  const policy = load_balancer?.policy;
+  if (policy === 'ring_hash' || policy === 'maglev') {
+    findings.push(buildPodAffinityFinding(userRoute, `load_balancer ${policy}`));
+  }
+  return findings;
 };
 
-const checkMappingStatusAndSettings = (userRoute: UserRoute): readonly Finding[] => {
-  const { state, reason } = asRecord(userRoute.object['status']);
-  return [
-    ...(state === 'Inactive'
-      ? [
-          createRouteFinding(
-            'route-not-accepted',
-            userRoute,
-            ` is inactive${asString(reason) ? `: ${String(reason).slice(0, 200)}` : ''}`,
-          ),
-        ]
-      : []),
-    ...checkMappingBackendSettings(userRoute),
-  ];
+const checkMappingActive = (userRoute: UserRoute): readonly Finding[] => {
+  const { state, reason } = getMappingStatus(userRoute.object);
+  if (state !== 'Inactive') return [];
+  const detail = reason ? `: ${reason.slice(0, 200)}` : '';
+  return [createRouteFinding('route-not-accepted', userRoute, ` is inactive${detail}`)];
 };
 
 /**
@@ -332,18 +351,17 @@ const checkMappingStatusAndSettings = (userRoute: UserRoute): readonly Finding[]
 const checkMappingGroupConflict = (userRoute: UserRoute): readonly Finding[] => {
   const group = computeMappingGroupKey(userRoute.object);
   const conflictingMapping = userRoute.siblings.find(
-    (sibling) => computeMappingGroupKey(sibling) === group && getSpec(sibling)['shadow'] !== true,
+    (sibling) => computeMappingGroupKey(sibling) === group && getMappingSpec(sibling).shadow !== true,
   );
-  return conflictingMapping === undefined
-    ? []
-    : [
-        createRouteFinding(
-          'emissary-mapping-group',
-          userRoute,
-          ` shares ${formatHostAndPrefix(getSpec(userRoute.object))} with Mapping ${conflictingMapping.metadata.name}, so stable would not get all remaining traffic`,
-          'Keep one Mapping for the Service. The rollout creates the canary Mapping.',
-        ),
-      ];
+  if (conflictingMapping === undefined) return [];
+  return [
+    createRouteFinding(
+      'emissary-mapping-group',
+      userRoute,
+      ` shares ${formatHostAndPrefix(getMappingSpec(userRoute.object))} with Mapping ${conflictingMapping.metadata.name}, so stable would not get all remaining traffic`,
+      'Keep one Mapping for the Service. The rollout creates the canary Mapping.',
+    ),
+  ];
 };
 
 /**
@@ -357,8 +375,8 @@ const mappingAdapter: SiblingRouteAdapter = {
   nameLimit: 253,
   readsSiblings: true,
   findLocations: findMappingLocations,
-  backends: (object) => [asString(getSpec(object)['service']) ?? ''],
-  routesToService: (object) => (getSpec(object)['weight'] === 0 ? false : null),
+  backends: (object) => [asString(getMappingSpec(object).service) ?? ''],
+  routesToService: (object) => (getMappingSpec(object).weight === 0 ? false : null),
   // The labels are copied because Emissary's Hosts select Mappings by label.
   copy: (object, { canaryService }) => ({
     labels: buildLabelsForCopy(object),
@@ -370,22 +388,21 @@ const mappingAdapter: SiblingRouteAdapter = {
     {
       text: 'spec.ambassador_id',
       pointer: '/spec/ambassador_id',
-      value: (getSpec(object)['ambassador_id'] ?? null) as Json,
+      value: (getMappingSpec(object).ambassador_id ?? null) as Json,
     },
   ],
   weightAt: WEIGHT_POINTER,
   zeroWeight: 0,
   write: (share) => [[WEIGHT_POINTER, share / 100]],
   read: (object) => {
-    const weight = asCount(getSpec(object)['weight']);
+    const weight = asCount(getMappingSpec(object).weight);
     return weight === null ? null : weight * 100;
   },
   field: 'spec.weight',
   check: (userRoute, _target, isRolloutStarted) => {
     const groupFindings = [...checkStableMappingUnweighted(userRoute), ...checkMappingGroupConflict(userRoute)];
-    return isRolloutStarted
-      ? toRouteChangedWarnings(groupFindings)
-      : [...groupFindings, ...checkMappingStatusAndSettings(userRoute)];
+    if (isRolloutStarted) return toRouteChangedWarnings(groupFindings);
+    return [...groupFindings, ...checkMappingActive(userRoute), ...checkMappingBackendSettings(userRoute)];
   },
 };
 
@@ -396,12 +413,12 @@ const mappingAdapter: SiblingRouteAdapter = {
 const tcpMapping: UnsplittableKindAdapter = {
   kind: { apiVersion: MAPPING.apiVersion, kind: 'TCPMapping', plural: 'tcpmappings', versions: MAPPING.versions },
   routesToService: (object, { namespace, name }) => {
-    const spec = getSpec(object);
+    const spec = getMappingSpec(object);
     const serviceHost = parseServiceHost(
       parseMappingServiceAddress(spec)?.host ?? '',
       object.metadata.namespace ?? namespace,
     );
-    return spec['weight'] !== 0 && serviceHost?.name === name && serviceHost.namespace === namespace;
+    return spec.weight !== 0 && serviceHost?.name === name && serviceHost.namespace === namespace;
   },
 };
 

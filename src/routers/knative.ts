@@ -1,6 +1,6 @@
 import type { Finding } from '../findings/finding.ts';
 import { createFinding } from '../findings/finding.ts';
-import { isConditionTrue } from '../kube/objects/conditions.ts';
+import { formatReasonAndMessage, isConditionTrue } from '../kube/objects/conditions.ts';
 import { type FencingGuard, readFencingToken } from '../kube/objects/fencing-tokens.ts';
 import {
   buildAddOperation,
@@ -34,7 +34,7 @@ import type { Target } from '../model/plan.ts';
 import { toWeightOnlyTraffic, type Verification } from '../model/traffic.ts';
 import type { TrafficRouter } from '../ports/traffic-router.ts';
 import { formatWeight } from '../util/format.ts';
-import { asArray, asRecord, asString, toCanonicalJson } from '../util/shape.ts';
+import { asRecord, toCanonicalJson } from '../util/shape.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Json, ok, problem, type Result } from '../util/units.ts';
 import { checkRouteMetadata, createRouteFinding, isClaimedByRollout } from './base/findings.ts';
 import { listRouteKindPermissions } from './base/kinds.ts';
@@ -48,6 +48,24 @@ const KNATIVE_ROUTE_KIND: TrafficRouter['kinds'][number] = {
 const TRAFFIC_POINTER = '/spec/traffic';
 const TOTAL_PERCENT = 100;
 
+interface KnativeTrafficTarget {
+  readonly revisionName?: string;
+  readonly percent?: number;
+}
+
+/** A Knative Service's `spec` and `status` both have a list of traffic targets. */
+interface KnativeRouteFields {
+  readonly traffic?: readonly KnativeTrafficTarget[];
+}
+
+const getKnativeServiceSpec = (object: KubeObject | null): KnativeRouteFields => asRecord(object?.['spec']);
+
+/** Lists the traffic targets that Knative has applied, according to the Service's status. */
+const listAppliedTrafficTargets = (object: KubeObject): readonly KnativeTrafficTarget[] => {
+  const status: KnativeRouteFields = asRecord(object['status']);
+  return status.traffic ?? [];
+};
+
 /** A Knative Service with its parsed `spec.traffic` entries. */
 interface KnativeRoute extends TrafficEntryIndexes {
   readonly ref: ObjectRef;
@@ -56,7 +74,7 @@ interface KnativeRoute extends TrafficEntryIndexes {
   /** The combined traffic percentage of stable and the canary. */
   readonly total: number;
   /** True if stable's traffic entry follows the latest revision, and the latest ready revision is the canary. */
-  readonly isOverrun: boolean;
+  readonly stableEntryServesCanary: boolean;
 }
 
 const findOriginalServingEntry = (original: Json | undefined, ref: ObjectRef): KnativeTrafficEntry | null =>
@@ -78,13 +96,13 @@ const readKnativeRoute = (cache: ObjectCache, target: Target, original?: Json): 
     0,
   );
   const stableFollowsLatest = entries[indexes.stable]?.revision === '';
-  const isOverrun = stableFollowsLatest && getLatestReadyRevision(object) === target.canaryDeployment;
-  return ok({ ref, object, entries, ...indexes, total: TOTAL_PERCENT - otherPercent, isOverrun });
+  const stableEntryServesCanary = stableFollowsLatest && getLatestReadyRevision(object) === target.canaryDeployment;
+  return ok({ ref, object, entries, ...indexes, total: TOTAL_PERCENT - otherPercent, stableEntryServesCanary });
 };
 
 /** Returns the canary's percentage of traffic according to `spec.traffic`. */
-const getCanaryPercent = ({ entries, canary, isOverrun, total }: KnativeRoute): number =>
-  isOverrun ? total : (entries[canary]?.percent ?? 0);
+const getCanaryPercent = ({ entries, canary, stableEntryServesCanary, total }: KnativeRoute): number =>
+  stableEntryServesCanary ? total : (entries[canary]?.percent ?? 0);
 
 const readCanaryShare = (route: KnativeRoute): Result<BasisPoints, string> => {
   const where = formatObjectRef(route.ref);
@@ -115,9 +133,12 @@ const replaceStableAndCanaryEntries = (
   newEntries: readonly Json[],
 ): readonly Json[] => {
   const insertIndex = stable < 0 ? canary : stable;
-  return entries.flatMap((entry, index) =>
-    index === insertIndex ? newEntries : index === canary ? [] : [trafficEntryToJson(entry)],
-  );
+  const list: Json[] = [];
+  for (const [index, entry] of entries.entries()) {
+    if (index === insertIndex) list.push(...newEntries);
+    else if (index !== canary) list.push(trafficEntryToJson(entry));
+  }
+  return list;
 };
 
 const planKnativeTraffic: TrafficRouter['plan'] = (cache, target, desiredTraffic, guard, original) => {
@@ -127,7 +148,7 @@ const planKnativeTraffic: TrafficRouter['plan'] = (cache, target, desiredTraffic
   if (desiredTraffic.canary % 100 !== 0)
     return problem(`Knative does not support a weight of ${formatWeight(desiredTraffic.canary)}`);
   if (!route.ok) return route;
-  const { entries, stable, canary, total, isOverrun } = route.value;
+  const { entries, stable, canary, total, stableEntryServesCanary } = route.value;
   const currentEntry = entries[stable];
   if (total < TOTAL_PERCENT || currentEntry === undefined) {
     const share = readCanaryShare(route.value);
@@ -135,19 +156,15 @@ const planKnativeTraffic: TrafficRouter['plan'] = (cache, target, desiredTraffic
   }
   const percent = desiredTraffic.canary / 100;
   const isAlreadySet =
-    !isOverrun &&
+    !stableEntryServesCanary &&
     currentEntry.percent === TOTAL_PERCENT - percent &&
     (percent === 0 ? canary < 0 : entries[canary]?.percent === percent && currentEntry.revision !== '');
   if (isAlreadySet) return ok([]);
-  const { stable: name = '' } = target.succeeds ?? {};
-  const entry = { revisionName: target.canaryDeployment, latestRevision: false, percent };
   // The canary has no entry at 0%, because a revision that is not ready blocks the whole traffic list, whatever its
   // percentage (pkg/reconciler/route/traffic/traffic.go, addRevisionTarget). Stable keeps its entry, so that its
   // revision is not garbage collected.
-  const newEntries = [
-    pinEntryToRevision(currentEntry, name, TOTAL_PERCENT - percent),
-    ...(percent === 0 ? [] : [entry]),
-  ];
+  const newEntries = [pinEntryToRevision(currentEntry, target.succeeds?.stable ?? '', TOTAL_PERCENT - percent)];
+  if (percent !== 0) newEntries.push({ revisionName: target.canaryDeployment, latestRevision: false, percent });
   return ok([buildTrafficListPatch(route.value, guard, replaceStableAndCanaryEntries(route.value, newEntries))]);
 };
 
@@ -175,7 +192,7 @@ const planKnativeRollback: TrafficRouter['planRollback'] = (cache, target, guard
   if (!routeResult.ok) return [];
   const route = routeResult.value;
   const { entries, stable, canary, total, ref } = route;
-  if (canary < 0 && !route.isOverrun) return [];
+  if (canary < 0 && !route.stableEntryServesCanary) return [];
   const rollbackTokenTest = buildFencingTokenTest(ref, guard.wayBack);
   const currentEntry = entries[stable < 0 ? canary : stable];
   if (currentEntry === undefined) return [];
@@ -233,17 +250,15 @@ const planKnativeTrafficRestore: TrafficRouter['restore'] = (cache, target, orig
     ? { ...originalEntry.fields, percent: total }
     : pinEntryToRevision(originalEntry ?? currentEntry, name, total);
   const list = replaceStableAndCanaryEntries(route, [entry as Json]);
-  return toCanonicalJson(list) === toCanonicalJson(entries.map(trafficEntryToJson))
-    ? []
-    : [buildTrafficListPatch(route, guard, list)];
+  if (toCanonicalJson(list) === toCanonicalJson(entries.map(trafficEntryToJson))) return [];
+  return [buildTrafficListPatch(route, guard, list)];
 };
 
 /** Describes each revision that has traffic according to the Service's status, such as `checkout-00007 30%`. */
 const describeServingRevisions = (object: KubeObject): readonly string[] =>
-  asArray(asRecord(object['status'])['traffic'])
-    .map(asRecord)
-    .filter(({ percent }) => typeof percent === 'number' && percent > 0)
-    .map(({ revisionName, percent }) => `${asString(revisionName) ?? ''} ${String(percent)}%`);
+  listAppliedTrafficTargets(object)
+    .filter(({ percent }) => (percent ?? 0) > 0)
+    .map(({ revisionName, percent }) => `${revisionName ?? ''} ${percent}%`);
 
 const checkTrafficBeforeRollout = (route: KnativeRoute, target: Target): readonly Finding[] => {
   const { entries, object } = route;
@@ -296,14 +311,16 @@ const checkTrafficBeforeRollout = (route: KnativeRoute, target: Target): readonl
 
 const checkKnativeService: TrafficRouter['check'] = (cache, target) => {
   const route = readKnativeRoute(cache, target);
-  if (route.ok) {
-    if (isClaimedByRollout(route.value, target)) return checkRouteMetadata(route.value);
-    return [...checkRouteMetadata(route.value), ...checkTrafficBeforeRollout(route.value, target)];
+  if (!route.ok) {
+    const where = target.routes.map(formatObjectRef).join(', ');
+    const exists = target.routes.some((ref) => getCachedObject(cache, ref) !== null);
+    return [createFinding(exists ? 'route-unreadable' : 'route-missing', where, route.problem)];
   }
-  const where = target.routes.map(formatObjectRef).join(', ');
-  const exists = target.routes.some((ref) => getCachedObject(cache, ref) !== null);
-  return [createFinding(exists ? 'route-unreadable' : 'route-missing', where, route.problem)];
+  if (isClaimedByRollout(route.value, target)) return checkRouteMetadata(route.value);
+  return [...checkRouteMetadata(route.value), ...checkTrafficBeforeRollout(route.value, target)];
 };
+
+const createPendingVerification = (waitingFor: string): Verification => ({ kind: 'pending', waitingFor });
 
 /**
  * Knative's `RoutesReady` condition confirms the data plane, because it waits for probes of all gateways
@@ -311,9 +328,9 @@ const checkKnativeService: TrafficRouter['check'] = (cache, target) => {
  */
 const verifyKnativeTraffic: TrafficRouter['verify'] = (cache, target, desiredTraffic, original) => {
   const route = readKnativeRoute(cache, target, original);
-  const share = route.ok ? readCanaryShare(route.value) : route;
-  const createPendingVerification = (waitingFor: string): Verification => ({ kind: 'pending', waitingFor });
-  if (!route.ok || !share.ok) return createPendingVerification(share.ok ? 'the Service' : share.problem);
+  if (!route.ok) return createPendingVerification(route.problem);
+  const share = readCanaryShare(route.value);
+  if (!share.ok) return createPendingVerification(share.problem);
   if (share.value !== desiredTraffic.canary)
     return createPendingVerification(
       `the canary weight to reach ${formatWeight(desiredTraffic.canary)} (currently ${formatWeight(share.value)})`,
@@ -321,22 +338,19 @@ const verifyKnativeTraffic: TrafficRouter['verify'] = (cache, target, desiredTra
   const { object, ref } = route.value;
   const routesReady = findUpToDateCondition(object, 'RoutesReady');
   if (!isConditionTrue(routesReady)) {
-    const details = [routesReady?.['reason'], routesReady?.['message']]
-      .map(asString)
-      .filter((text) => text !== null && text !== '');
+    const details = formatReasonAndMessage(routesReady);
     return createPendingVerification(
-      `Knative to apply ${formatObjectRef(ref)}${details.length === 0 ? '' : ` (${details.join(': ')})`}`,
+      `Knative to apply ${formatObjectRef(ref)}${details === '' ? '' : ` (${details})`}`,
     );
   }
-  const reportedPercent = asArray(asRecord(object['status'])['traffic'])
-    .map(asRecord)
+  const reportedPercent = listAppliedTrafficTargets(object)
     .filter(({ revisionName }) => revisionName === target.canaryDeployment)
-    .reduce((sum, { percent }) => sum + (typeof percent === 'number' ? percent : 0), 0);
-  return reportedPercent * 100 === desiredTraffic.canary
-    ? { kind: 'reached', rung: 'V2' }
-    : createPendingVerification(
-        `the status of ${formatObjectRef(ref)} to report ${formatWeight(desiredTraffic.canary)} (currently ${reportedPercent}%)`,
-      );
+    .reduce((sum, { percent }) => sum + (percent ?? 0), 0);
+  if (reportedPercent * 100 !== desiredTraffic.canary)
+    return createPendingVerification(
+      `the status of ${formatObjectRef(ref)} to report ${formatWeight(desiredTraffic.canary)} (currently ${reportedPercent}%)`,
+    );
+  return { kind: 'reached', rung: 'V2' };
 };
 
 /**
@@ -369,12 +383,13 @@ export const knativeRouter: TrafficRouter = {
     Object.fromEntries(
       routes.map((ref) => [
         toCacheKey(ref),
-        JSON.parse(JSON.stringify(asRecord(getCachedObject(cache, ref)?.['spec'])['traffic'] ?? null)),
+        JSON.parse(JSON.stringify(getKnativeServiceSpec(getCachedObject(cache, ref)).traffic ?? null)),
       ]),
     ),
   current: (cache, target, original) => {
     const route = readKnativeRoute(cache, target, original);
-    const share = route.ok ? readCanaryShare(route.value) : route;
+    if (!route.ok) return route;
+    const share = readCanaryShare(route.value);
     return share.ok ? ok(toWeightOnlyTraffic(share.value)) : share;
   },
   plan: planKnativeTraffic,

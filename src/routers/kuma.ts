@@ -6,7 +6,7 @@ import { buildLabelsForCopy } from '../kube/objects/tracking.ts';
 import { buildCohortCookiePattern } from '../model/cohort-text.ts';
 import type { Cohort } from '../model/traffic.ts';
 import type { SupportedRouteKind, TrafficRouter } from '../ports/traffic-router.ts';
-import { asArray, asCount, asRecord, asString, isRecord, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
+import { asRecord, asString, toCanonicalJson } from '../util/shape.ts';
 import { type Json, ok, problem } from '../util/units.ts';
 import { buildSplitsConnectionsFinding, createRouteFinding } from './base/findings.ts';
 import { createRouteKind } from './base/kinds.ts';
@@ -36,11 +36,57 @@ import { createWeightedRouter } from './base/weighted/router.ts';
 const DISPLAY_NAME_LABEL = 'kuma.io/display-name';
 const NAMESPACE_LABEL = 'k8s.kuma.io/namespace';
 
+interface KumaTargetRef {
+  readonly kind?: string;
+  readonly name?: string;
+  readonly namespace?: string;
+  readonly sectionName?: string;
+  readonly labels?: Readonly<Record<string, string>>;
+}
+
+interface KumaBackendRef extends KumaTargetRef {
+  readonly port?: number;
+  readonly weight?: number;
+}
+
+interface KumaHeaderMatch {
+  readonly type?: string;
+  readonly name?: string;
+  readonly value?: string;
+}
+
+interface KumaMatch {
+  readonly headers?: readonly KumaHeaderMatch[];
+}
+
+interface KumaRule {
+  readonly matches?: readonly KumaMatch[];
+  readonly default?: {
+    readonly backendRefs?: readonly KumaBackendRef[];
+    readonly filters?: readonly { readonly type?: string }[];
+  };
+}
+
+interface KumaDestination {
+  readonly targetRef?: KumaTargetRef;
+  readonly hostnames?: readonly string[];
+  readonly rules?: readonly KumaRule[];
+}
+
+/** The fields of a MeshHTTPRoute or MeshTCPRoute that the router reads. */
+interface MeshRouteSpec {
+  readonly targetRef?: KumaTargetRef;
+  readonly to?: readonly KumaDestination[];
+}
+
+const getMeshRouteSpec = (object: KubeObject): MeshRouteSpec => asRecord(object['spec']);
+
 /** The Service that a Kuma backendRef references, and how to point that reference at another Service. */
-export interface KumaServiceReference extends ServiceHost {
-  /** Returns the fields to set in order to reference another Service in the same namespace. */
-  readonly fieldsForService: (service: string) => readonly (readonly [member: string, value: Json])[];
-  readonly identity: BackendDescription['identity'];
+interface KumaServiceReference extends ServiceHost {
+  /** The field of the backendRef that names the Service. */
+  readonly field: 'name' | 'labels';
+  /** Builds the value of that field for another Service in the same namespace. */
+  readonly valueForService: (service: string) => Json;
 }
 
 /**
@@ -53,67 +99,94 @@ const SERVICE_TAG_PATTERN = /^([a-z0-9-]+)_([a-z0-9-]+)_svc_([0-9]+)$/;
  * Resolves a MeshService reference by name and namespace, by tag, or by labels (the only form from Kuma 3.0). Returns
  * null if it does not identify a single Service.
  */
-const resolveMeshServiceRef = (entry: UnknownRecord, policyNamespace: string): KumaServiceReference | null => {
-  const name = asString(entry['name']);
-  const labels = entry['labels'];
-  if (entry['kind'] !== 'MeshService') return null;
+const resolveMeshServiceRef = (
+  ref: KumaTargetRef | undefined,
+  policyNamespace: string,
+): KumaServiceReference | null => {
+  if (ref?.kind !== 'MeshService') return null;
+  const name = asString(ref.name);
   if (name !== null) {
     const [, service, namespace, port] = SERVICE_TAG_PATTERN.exec(name) ?? [];
-    const identity = ['/name'];
-    if (service !== undefined && namespace !== undefined)
-      return {
-        name: service,
-        namespace,
-        identity,
-        fieldsForService: (otherService) => [['name', `${otherService}_${namespace}_svc_${port}`]],
-      };
-    const serviceNamespace = asString(entry['namespace']) ?? policyNamespace;
+    if (service !== undefined && namespace !== undefined) {
+      const valueForService = (otherService: string): Json => `${otherService}_${namespace}_svc_${port}`;
+      return { name: service, namespace, field: 'name', valueForService };
+    }
     return {
       name,
-      namespace: serviceNamespace,
-      identity,
-      fieldsForService: (otherService) => [['name', otherService]],
+      namespace: ref.namespace ?? policyNamespace,
+      field: 'name',
+      valueForService: (otherService) => otherService,
     };
   }
-  if (!isRecord(labels)) return null;
-  const [service, namespace] = [asString(labels[DISPLAY_NAME_LABEL]), asString(labels[NAMESPACE_LABEL])];
-  if (service === null || namespace === null) return null;
-  const fieldsForService = (otherService: string) =>
-    [['labels', cloneJsonWithChanges(labels, { [DISPLAY_NAME_LABEL]: otherService })]] as const;
-  return { name: service, namespace, identity: ['/labels'], fieldsForService };
+  const service = ref.labels?.[DISPLAY_NAME_LABEL];
+  const namespace = ref.labels?.[NAMESPACE_LABEL];
+  if (service === undefined || namespace === undefined) return null;
+  const valueForService = (otherService: string): Json => ({ ...ref.labels, [DISPLAY_NAME_LABEL]: otherService });
+  return { name: service, namespace, field: 'labels', valueForService };
 };
 
 /** Kuma requires header names in lower case (api/common/v1alpha1/header.go, HeaderName). */
-const buildCohortHeaderMatch = (cohort: Cohort): UnknownRecord =>
+const buildCohortHeaderMatch = (cohort: Cohort): KumaHeaderMatch =>
   cohort.kind === 'header'
     ? { type: 'Exact', name: cohort.name.toLowerCase(), value: cohort.value }
     : { type: 'RegularExpression', name: 'cookie', value: buildCohortCookiePattern(cohort) };
 
-const listPolicyDestinations = (object: KubeObject): readonly UnknownRecord[] =>
-  asArray(asRecord(object['spec'])['to']).map(asRecord);
-const listRulesOfDestination = (destination: UnknownRecord): readonly UnknownRecord[] =>
-  asArray(destination['rules']).map(asRecord);
-const listBackendRefs = (rule: UnknownRecord): readonly UnknownRecord[] =>
-  asArray(asRecord(rule['default'])['backendRefs']).map(asRecord);
-const listHeaderMatches = (match: UnknownRecord): readonly unknown[] => asArray(match['headers']);
+interface LocatedRule {
+  readonly text: string;
+  readonly at: string;
+  readonly destination: KumaDestination;
+  readonly rule: KumaRule;
+}
 
-const listActiveRefsToService = (rule: UnknownRecord, service: string, namespace: string): readonly UnknownRecord[] =>
-  listBackendRefs(rule).filter((entry) => {
-    const serviceRef = resolveMeshServiceRef(entry, namespace);
-    return serviceRef?.name === service && serviceRef.namespace === namespace && entry['weight'] !== 0;
+/** Lists the rules of all destinations in `spec.to`, each with its location. Returns null if the spec is malformed. */
+const listPolicyRulesWithPaths = (object: KubeObject): readonly LocatedRule[] | null => {
+  const { to: destinations = [] } = getMeshRouteSpec(object);
+  if (!Array.isArray(destinations)) return null;
+  const locatedRules: LocatedRule[] = [];
+  for (const [destinationIndex, entry] of destinations.entries()) {
+    const destination: KumaDestination = asRecord(entry);
+    const rules = destination.rules ?? [];
+    if (!Array.isArray(rules)) return null;
+    for (const [ruleIndex, rule] of rules.entries()) {
+      locatedRules.push({
+        text: `spec.to[${destinationIndex}].rules[${ruleIndex}]`,
+        at: `/spec/to/${destinationIndex}/rules/${ruleIndex}`,
+        destination,
+        rule: asRecord(rule),
+      });
+    }
+  }
+  return locatedRules;
+};
+
+const listBackendRefs = (rule: KumaRule): readonly KumaBackendRef[] => rule.default?.backendRefs ?? [];
+
+const listActiveRefsToService = (rule: KumaRule, service: string, namespace: string): readonly KumaBackendRef[] =>
+  listBackendRefs(rule).filter((backendRef) => {
+    const serviceRef = resolveMeshServiceRef(backendRef, namespace);
+    return serviceRef?.name === service && serviceRef.namespace === namespace && backendRef.weight !== 0;
   });
 
 const buildPreviewRule = (
-  rule: UnknownRecord,
-  backendRefs: readonly UnknownRecord[],
-  condition: UnknownRecord,
-): UnknownRecord => ({
+  rule: KumaRule,
+  backendRefs: readonly KumaBackendRef[],
+  condition: KumaHeaderMatch,
+): KumaRule => ({
   ...rule,
-  matches: asArray(rule['matches'])
-    .map(asRecord)
-    .map((match) => ({ ...match, headers: [...listHeaderMatches(match), condition] })),
-  default: { ...asRecord(rule['default']), backendRefs: backendRefs.map(({ weight: _weight, ...entry }) => entry) },
+  matches: (rule.matches ?? []).map((match) => ({ ...match, headers: [...(match.headers ?? []), condition] })),
+  default: { ...rule.default, backendRefs: backendRefs.map(({ weight: _weight, ...backendRef }) => backendRef) },
 });
+
+const hasHeaderMatch = (rule: KumaRule, header: KumaHeaderMatch): boolean =>
+  (rule.matches ?? []).some(({ headers }) => headers?.some(({ name }) => name === header.name));
+
+/** Returns true if the preview copy of a stable rule would take requests from one of the other rules. */
+const wouldPreviewOverrideRule = (stableRules: readonly KumaRule[], otherRules: readonly KumaRule[]): boolean => {
+  const stableMatches = listRuleMatches(stableRules.map(asRecord));
+  return listRuleMatches(otherRules.map(asRecord)).some((match) =>
+    stableMatches.some((stableMatch) => wouldPreviewOverrideMatch(match, stableMatch, false)),
+  );
+};
 
 /** Returns true for a label that Kuma generates itself. Only `kuma.io/mesh` is set by the user. */
 const isKumaGeneratedLabel = (key: string): boolean => /^(k8s\.)?kuma\.io\//.test(key) && key !== 'kuma.io/mesh';
@@ -129,52 +202,43 @@ const previewRoute: PreviewRouteAdapter = {
   copy: (object, service, cohort) => {
     const namespace = object.metadata.namespace ?? '';
     const condition = buildCohortHeaderMatch(cohort);
-    const routesToStable = (rule: UnknownRecord): boolean =>
-      listActiveRefsToService(rule, service, namespace).length > 0;
-    const destinations = listPolicyDestinations(object).filter((destination) =>
-      listRulesOfDestination(destination).some(routesToStable),
-    );
-    if (destinations.length === 0) return problem(`no rule routes to Service ${service}`);
-    for (const destination of destinations) {
-      const stableMatches = listRuleMatches(listRulesOfDestination(destination).filter(routesToStable));
-      const otherMatches = listRuleMatches(listRulesOfDestination(destination).filter((rule) => !routesToStable(rule)));
-      if (
-        stableMatches.some((match) =>
-          listHeaderMatches(match).some((header) => asRecord(header)['name'] === condition['name']),
-        )
-      )
-        return problem(`its rules already match on the header ${condition['name']}`);
-      if (
-        otherMatches.some((match) =>
-          stableMatches.some((stableMatch) => wouldPreviewOverrideMatch(match, stableMatch, false)),
-        )
-      )
-        return problem(OVERLAPPING_RULE_REASON);
+    const spec = getMeshRouteSpec(object);
+    const routesToStable = (rule: KumaRule): boolean => listActiveRefsToService(rule, service, namespace).length > 0;
+
+    const previewDestinations: KumaDestination[] = [];
+    for (const destination of spec.to ?? []) {
+      const rules = destination.rules ?? [];
+      const stableRules = rules.filter(routesToStable);
+      const otherRules = rules.filter((rule) => !routesToStable(rule));
+      if (stableRules.length === 0) continue;
+      if (stableRules.some((rule) => hasHeaderMatch(rule, condition)))
+        return problem(`its rules already match on the header ${condition.name}`);
+      if (wouldPreviewOverrideRule(stableRules, otherRules)) return problem(OVERLAPPING_RULE_REASON);
+      const previewRules = stableRules.map((rule) =>
+        buildPreviewRule(rule, listActiveRefsToService(rule, service, namespace), condition),
+      );
+      previewDestinations.push({ ...destination, rules: previewRules });
     }
-    const spec = cloneJsonWithChanges({
-      ...asRecord(object['spec']),
-      to: destinations.map((destination) => ({
-        ...destination,
-        rules: listRulesOfDestination(destination)
-          .filter(routesToStable)
-          .map((rule) => buildPreviewRule(rule, listActiveRefsToService(rule, service, namespace), condition)),
-      })),
-    });
+    if (previewDestinations.length === 0) return problem(`no rule routes to Service ${service}`);
+
     const labels = Object.entries(buildLabelsForCopy(object)).filter(([key]) => !isKumaGeneratedLabel(key));
-    return ok({ labels: Object.fromEntries(labels), fields: { spec } });
+    return ok({
+      labels: Object.fromEntries(labels),
+      fields: { spec: cloneJsonWithChanges({ ...spec, to: previewDestinations }) },
+    });
   },
-  names: (copy) =>
-    listPolicyDestinations(copy).flatMap((destination, destinationIndex) =>
-      listRulesOfDestination(destination).flatMap((rule, ruleIndex) =>
-        listBackendRefs(rule).flatMap((entry, index): readonly ServiceNameField[] => {
-          const serviceRef = resolveMeshServiceRef(entry, copy.metadata.namespace ?? '');
-          const [field] = serviceRef?.fieldsForService('').map(([name]) => name) ?? [];
-          if (serviceRef === null || field === undefined) return [];
-          const pointer = `/spec/to/${destinationIndex}/rules/${ruleIndex}/default/backendRefs/${index}/${field}`;
-          return [[pointer, serviceRef.name, (service) => serviceRef.fieldsForService(service)[0]?.[1] ?? null]];
-        }),
-      ),
-    ),
+  names: (copy) => {
+    const fields: ServiceNameField[] = [];
+    for (const { at, rule } of listPolicyRulesWithPaths(copy) ?? []) {
+      for (const [index, backendRef] of listBackendRefs(rule).entries()) {
+        const serviceRef = resolveMeshServiceRef(backendRef, copy.metadata.namespace ?? '');
+        if (serviceRef === null) continue;
+        const pointer = `${at}/default/backendRefs/${index}/${serviceRef.field}`;
+        fields.push([pointer, serviceRef.name, serviceRef.valueForService]);
+      }
+    }
+    return fields;
+  },
 };
 
 const createKumaRouteKind = (kind: string, plural: string): SupportedRouteKind =>
@@ -182,85 +246,52 @@ const createKumaRouteKind = (kind: string, plural: string): SupportedRouteKind =
 
 const createKumaBackendRefParser =
   (namespace: string, serviceNames: ServiceNames) =>
-  (entry: UnknownRecord): BackendDescription => {
-    const { weight: _weight, ...rest } = entry;
-    const serviceRef = resolveMeshServiceRef(entry, namespace);
-    const port = asCount(entry['port']);
-    const tag = SERVICE_TAG_PATTERN.exec(asString(entry['name']) ?? '')?.[3];
+  (backendRef: KumaBackendRef): BackendDescription => {
+    const { weight: _weight, ...rest } = backendRef;
+    const serviceRef = resolveMeshServiceRef(backendRef, namespace);
+    const tagPort = SERVICE_TAG_PATTERN.exec(backendRef.name ?? '')?.[3];
     return {
       role: classifyBackendService(serviceRef, serviceNames),
-      name: serviceRef?.name ?? asString(entry['name']) ?? asString(entry['kind']) ?? '?',
+      name: serviceRef?.name ?? backendRef.name ?? backendRef.kind ?? '?',
       pair: toCanonicalJson([
-        port,
-        entry['sectionName'] ?? null,
-        tag ?? null,
-        { ...asRecord(entry['labels']), [DISPLAY_NAME_LABEL]: null },
+        backendRef.port ?? null,
+        backendRef.sectionName ?? null,
+        tagPort ?? null,
+        { ...backendRef.labels, [DISPLAY_NAME_LABEL]: null },
       ]),
       key: toCanonicalJson(rest),
-      identity: [...(serviceRef?.identity ?? []), '/port'],
+      identity: serviceRef === null ? ['/port'] : [`/${serviceRef.field}`, '/port'],
     };
   };
 
-interface LocatedRule {
-  readonly text: string;
-  readonly at: string;
-  readonly to: UnknownRecord;
-  readonly rule: UnknownRecord;
-}
-
-/** Lists the rules of all destinations in `spec.to`, each with its location. Returns null if the spec is malformed. */
-const listPolicyRulesWithPaths = (spec: UnknownRecord): readonly LocatedRule[] | null => {
-  const { to: list = [] } = spec;
-  if (!Array.isArray(list)) return null;
-  const locatedRules: LocatedRule[] = [];
-  for (const [destinationIndex, destination] of list.entries()) {
-    const rules = asRecord(destination)['rules'] ?? [];
-    if (!Array.isArray(rules)) return null;
-    for (const [ruleIndex, rule] of rules.entries()) {
-      const text = `spec.to[${destinationIndex}].rules[${ruleIndex}]`;
-      locatedRules.push({
-        text,
-        at: `/spec/to/${destinationIndex}/rules/${ruleIndex}`,
-        to: asRecord(destination),
-        rule: asRecord(rule),
-      });
-    }
-  }
-  return locatedRules;
-};
-
 const parseKumaRouteRules: RouteAdapter['rules'] = (object, serviceNames) => {
-  const locatedRules = listPolicyRulesWithPaths(asRecord(object['spec']));
+  const locatedRules = listPolicyRulesWithPaths(object);
   if (locatedRules === null) return problem('spec.to is not a list of destinations with a list of rules each');
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
-  return parseRouteRules(locatedRules, ({ text, at, to, rule }, index) => {
-    const refs = asRecord(rule['default'])['backendRefs'] ?? [];
+  return parseRouteRules(locatedRules, ({ text, at, destination, rule }, index) => {
     const backends = parseBackendList(
-      refs,
+      listBackendRefs(rule),
       `${at}/default/backendRefs`,
       createKumaBackendRefParser(namespace, serviceNames),
     );
     if (backends === null) return `${text}.default.backendRefs is not a list of backends with integer weights`;
-    const signature = toCanonicalJson([to['targetRef'], to['hostnames'], rule['matches']]);
+    const signature = toCanonicalJson([destination.targetRef, destination.hostnames, rule.matches]);
     return { index, text, signature, backends, form: null };
   });
 };
 
-const isRedirectRule = (rule: UnknownRecord): boolean =>
-  asArray(asRecord(rule['default'])['filters']).some((filter) => asRecord(filter)['type'] === 'RequestRedirect');
+const isRedirectRule = (rule: KumaRule): boolean =>
+  (rule.default?.filters ?? []).some(({ type }) => type === 'RequestRedirect');
 
 /**
  * Lists the rules without backendRefs whose destination is stable. They route to all of its ports, and have no backend
  * to copy for the canary.
  */
 const listImplicitStableRules = (object: KubeObject, serviceNames: ServiceNames): readonly LocatedRule[] =>
-  (listPolicyRulesWithPaths(asRecord(object['spec'])) ?? []).filter(({ to, rule }) => {
-    const isEmpty = asArray(asRecord(rule['default'])['backendRefs']).length === 0;
-    const serviceRef = resolveMeshServiceRef(
-      asRecord(to['targetRef']),
-      object.metadata.namespace ?? serviceNames.namespace,
-    );
-    return isEmpty && !isRedirectRule(rule) && classifyBackendService(serviceRef, serviceNames) === 'stable';
+  (listPolicyRulesWithPaths(object) ?? []).filter(({ destination, rule }) => {
+    if (listBackendRefs(rule).length > 0 || isRedirectRule(rule)) return false;
+    const namespace = object.metadata.namespace ?? serviceNames.namespace;
+    return classifyBackendService(resolveMeshServiceRef(destination.targetRef, namespace), serviceNames) === 'stable';
   });
 
 const checkRulesWithoutBackendRefs = ({ object, ref }: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] =>
@@ -277,28 +308,27 @@ const checkRulesWithoutBackendRefs = ({ object, ref }: WeightedRoute, serviceNam
  * Rejects a MeshServiceSubset. Its tags select versions within one Service, so the Service alone does not identify
  * stable's pods.
  */
-const checkMeshServiceSubsets = ({ object, ref }: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] =>
-  (listPolicyRulesWithPaths(asRecord(object['spec'])) ?? []).flatMap(({ text, rule }) => {
-    const isSubset = asArray(asRecord(rule['default'])['backendRefs'])
-      .map(asRecord)
-      .some(
-        (entry) =>
-          entry['kind'] === 'MeshServiceSubset' &&
-          classifyBackendService(
-            resolveMeshServiceRef({ ...entry, kind: 'MeshService' }, ref.namespace),
-            serviceNames,
-          ) === 'stable',
-      );
-    if (!isSubset) return [];
-    const message = `: ${text} splits Service ${serviceNames.service} by tags (MeshServiceSubset), which Kuma 3.0 rejects`;
-    const advice = 'Reference the whole Service with `kind: MeshService`.';
-    return [createRouteFinding('kuma-subset', { ref }, message, advice)];
-  });
+const checkMeshServiceSubsets = ({ object, ref }: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
+  const isSubsetOfStable = (backendRef: KumaBackendRef): boolean => {
+    if (backendRef.kind !== 'MeshServiceSubset') return false;
+    const serviceRef = resolveMeshServiceRef({ ...backendRef, kind: 'MeshService' }, ref.namespace);
+    return classifyBackendService(serviceRef, serviceNames) === 'stable';
+  };
+  return (listPolicyRulesWithPaths(object) ?? [])
+    .filter(({ rule }) => listBackendRefs(rule).some(isSubsetOfStable))
+    .map(({ text }) =>
+      createRouteFinding(
+        'kuma-subset',
+        { ref },
+        `: ${text} splits Service ${serviceNames.service} by tags (MeshServiceSubset), which Kuma 3.0 rejects`,
+        'Reference the whole Service with `kind: MeshService`.',
+      ),
+    );
+};
 
 const checkKumaRoute: NonNullable<RouteAdapter['check']> = (route, serviceNames, isRolloutStarted) => {
   const { object, ref } = route;
   const { labels = {} } = object.metadata;
-  const { kind = 'Mesh' } = asRecord(asRecord(object['spec'])['targetRef']);
   // In a multi-zone mesh, a zone gets copies of global policies and reverts any change to them:
   // https://kuma.io/docs/latest/production/deployment/multi-zone/
   if (labels['kuma.io/origin'] === 'global')
@@ -311,31 +341,34 @@ const checkKumaRoute: NonNullable<RouteAdapter['check']> = (route, serviceNames,
       ),
     ];
   if (isRolloutStarted) return [];
-  return [
+
+  const findings = [
     ...checkRulesWithoutBackendRefs(route, serviceNames),
     ...checkMeshServiceSubsets(route, serviceNames),
-    ...(kind === 'Mesh'
-      ? []
-      : [
-          createRouteFinding(
-            'route-partial-split',
-            route,
-            ' applies only to some proxies (spec.targetRef). Other callers stay on stable',
-          ),
-        ]),
-    // A consumer policy applies only to callers in its own namespace:
-    // https://kuma.io/docs/latest/policies/introduction/#producer-consumer-model
-    ...(labels['kuma.io/policy-role'] === 'consumer'
-      ? [
-          createRouteFinding(
-            'route-partial-split',
-            route,
-            ' is a consumer policy. Callers in other namespaces stay on stable',
-          ),
-        ]
-      : []),
-    ...(ref.kind === 'MeshTCPRoute' ? [buildSplitsConnectionsFinding({ ref })] : []),
   ];
+  const targetKind = getMeshRouteSpec(object).targetRef?.kind ?? 'Mesh';
+  if (targetKind !== 'Mesh') {
+    findings.push(
+      createRouteFinding(
+        'route-partial-split',
+        route,
+        ' applies only to some proxies (spec.targetRef). Other callers stay on stable',
+      ),
+    );
+  }
+  // A consumer policy applies only to callers in its own namespace:
+  // https://kuma.io/docs/latest/policies/introduction/#producer-consumer-model
+  if (labels['kuma.io/policy-role'] === 'consumer') {
+    findings.push(
+      createRouteFinding(
+        'route-partial-split',
+        route,
+        ' is a consumer policy. Callers in other namespaces stay on stable',
+      ),
+    );
+  }
+  if (ref.kind === 'MeshTCPRoute') findings.push(buildSplitsConnectionsFinding({ ref }));
+  return findings;
 };
 
 /**
@@ -351,24 +384,19 @@ const createKumaRouteAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   rules: parseKumaRouteRules,
   routesOutsideRules: (object, serviceNames) => listImplicitStableRules(object, serviceNames).length > 0 || null,
   insert: (_rule, stable, { canary }, { namespace, canaryService }) => {
-    const canaryFields =
-      canaryService === null
-        ? []
-        : (resolveMeshServiceRef(stable.fields, namespace)?.fieldsForService(canaryService) ?? []);
-    return [
-      buildInsertAfterOperation(
-        stable,
-        cloneJsonWithChanges(stable.fields, { ...Object.fromEntries(canaryFields), weight: canary }),
-      ),
-    ];
+    const serviceRef = resolveMeshServiceRef(stable.fields, namespace);
+    const entry: Record<string, unknown> = { ...stable.fields };
+    if (serviceRef !== null && canaryService !== null) {
+      entry[serviceRef.field] = serviceRef.valueForService(canaryService);
+    }
+    return [buildInsertAfterOperation(stable, cloneJsonWithChanges(entry, { weight: canary }))];
   },
   remove: buildRemoveBackendOperations,
-  rename: ({ at, fields }, { namespace, service }) =>
-    service === null
-      ? []
-      : (resolveMeshServiceRef(fields, namespace)?.fieldsForService(service) ?? []).map(([field, value]) =>
-          buildAddOperation(`${at}/${field}`, value),
-        ),
+  rename: ({ at, fields }, { namespace, service }) => {
+    const serviceRef = resolveMeshServiceRef(fields, namespace);
+    if (serviceRef === null || service === null) return [];
+    return [buildAddOperation(`${at}/${serviceRef.field}`, serviceRef.valueForService(service))];
+  },
   check: checkKumaRoute,
   fields: ({ text }, { service, canaryService }, isScaled) => {
     const list = `${text}.default.backendRefs`;

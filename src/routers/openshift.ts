@@ -1,5 +1,5 @@
 import { createFinding, type Finding } from '../findings/finding.ts';
-import { findStatusCondition } from '../kube/objects/conditions.ts';
+import { findStatusCondition, isConditionTrue } from '../kube/objects/conditions.ts';
 import {
   buildAddOperation,
   buildRemoveOperation,
@@ -27,36 +27,63 @@ const DISABLE_COOKIES_ANNOTATION = 'haproxy.router.openshift.io/disable_cookies'
 const BALANCE_ANNOTATION = 'haproxy.router.openshift.io/balance';
 const BALANCE_ALGORITHMS = ['roundrobin', 'leastconn', 'source', 'random'];
 
+interface RouteTargetReference {
+  readonly kind?: string;
+  readonly name?: string;
+}
+
+interface OpenShiftRouteSpec {
+  readonly host?: string;
+  readonly path?: string;
+  readonly to?: RouteTargetReference;
+  readonly alternateBackends?: readonly RouteTargetReference[];
+  readonly tls?: { readonly termination?: string; readonly destinationCACertificate?: string };
+}
+
+interface RouteIngress {
+  readonly routerName?: string;
+}
+
+interface OpenShiftRouteStatus {
+  readonly ingress?: readonly RouteIngress[];
+}
+
+const getOpenShiftRouteSpec = (object: KubeObject): OpenShiftRouteSpec => asRecord(object['spec']);
+
+interface RouterAdmission {
+  readonly router: string;
+  readonly admitted: UnknownRecord | null;
+}
+
 /**
  * Lists the `Admitted` condition from each OpenShift router that reports on the Route. These conditions have no
  * generation.
  */
-const listRouterAdmissions = (
-  route: WeightedRoute,
-): readonly { readonly router: string; readonly admitted: UnknownRecord | null }[] =>
-  asArray(asRecord(route.object['status'])['ingress']).map((entry) => {
-    const router = truncateQuotedText(asString(asRecord(entry)['routerName']) ?? '?');
-    return { router, admitted: findStatusCondition(entry, 'Admitted') };
-  });
+const listRouterAdmissions = ({ object }: WeightedRoute): readonly RouterAdmission[] => {
+  const status: OpenShiftRouteStatus = asRecord(object['status']);
+  const ingresses: readonly RouteIngress[] = asArray(status.ingress).map(asRecord);
+  return ingresses.map((ingress) => ({
+    router: truncateQuotedText(ingress.routerName ?? '?'),
+    admitted: findStatusCondition(ingress, 'Admitted'),
+  }));
+};
 
-const formatNotAdmittedMessage = (route: WeightedRoute, router: string, admitted: UnknownRecord): string => {
-  const detail = formatControllerMessage(admitted);
+const formatNotAdmittedMessage = (route: WeightedRoute, { router, admitted }: RouterAdmission): string => {
+  const detail = formatControllerMessage(admitted ?? {});
   return `router ${router} has not admitted ${formatObjectRef(route.ref)}${detail === '' ? '' : `: ${detail}`}`;
 };
 
 const checkRouteAdmitted = (route: WeightedRoute): readonly Finding[] => {
-  const routers = listRouterAdmissions(route);
+  const admissions = listRouterAdmissions(route);
   const buildNotAcceptedFinding = (message: string): Finding =>
     createFinding('route-not-accepted', formatObjectRef(route.ref), message);
-  if (routers.length === 0)
+  if (admissions.length === 0)
     return [
       buildNotAcceptedFinding(`no router has admitted ${formatObjectRef(route.ref)}. Check that a router serves it`),
     ];
-  return routers.flatMap(({ router, admitted }) =>
-    admitted?.['status'] === 'True'
-      ? []
-      : [buildNotAcceptedFinding(formatNotAdmittedMessage(route, router, admitted ?? {}))],
-  );
+  return admissions
+    .filter(({ admitted }) => !isConditionTrue(admitted))
+    .map((admission) => buildNotAcceptedFinding(formatNotAdmittedMessage(route, admission)));
 };
 
 /**
@@ -69,8 +96,8 @@ const checkReencryptCertificate = (
   route: WeightedRoute,
   { service, canaryService }: ServiceNames,
 ): readonly Finding[] => {
-  const { termination, destinationCACertificate } = asRecord(asRecord(route.object['spec'])['tls']);
-  if (termination !== 'reencrypt' || asString(destinationCACertificate)) return [];
+  const { tls } = getOpenShiftRouteSpec(route.object);
+  if (tls?.termination !== 'reencrypt' || tls.destinationCACertificate) return [];
   return [
     createRouteFinding(
       'openshift-reencrypt',
@@ -101,7 +128,7 @@ const checkLeastconnBalancing = (route: WeightedRoute): readonly Finding[] => {
 };
 
 const isTlsPassthroughRoute = ({ object }: WeightedRoute): boolean =>
-  asRecord(asRecord(object['spec'])['tls'])['termination'] === 'passthrough';
+  getOpenShiftRouteSpec(object).tls?.termination === 'passthrough';
 
 const usesSessionCookie = (route: WeightedRoute): boolean =>
   !isTlsPassthroughRoute(route) &&
@@ -116,35 +143,28 @@ const usesSessionCookie = (route: WeightedRoute): boolean =>
  * once there are two (haproxy-config.template, ActiveServiceUnits).
  */
 const checkSourceIpBalancing = (route: WeightedRoute): readonly Finding[] => {
-  const hasSingleActiveBackend =
-    route.rules.flatMap(({ backends }) => backends).filter(({ weight }) => weight > 0).length < 2;
   const balance = route.object.metadata.annotations?.[BALANCE_ANNOTATION] ?? '';
   if (balance === 'source') {
-    const podChangeNote =
-      isTlsPassthroughRoute(route) || usesSessionCookie(route)
-        ? ''
-        : '. Each weight change also moves most clients to a different pod, on stable too';
-    return [
-      createRouteFinding(
-        'openshift-source-balance',
-        route,
-        `: the annotation balance: source picks pods by client IP, so with few clients the canary gets far more or less than its weight${podChangeNote}`,
-        podChangeNote === ''
-          ? `Use ${BALANCE_ANNOTATION}: roundrobin or random.`
-          : `Use ${BALANCE_ANNOTATION}: roundrobin or random. If pods hold session state, remove ${DISABLE_COOKIES_ANNOTATION} to enable the router's cookie.`,
-      ),
-    ];
+    let message =
+      ': the annotation balance: source picks pods by client IP, so with few clients the canary gets far more or less than its weight';
+    let advice = `Use ${BALANCE_ANNOTATION}: roundrobin or random.`;
+    if (!isTlsPassthroughRoute(route) && !usesSessionCookie(route)) {
+      message += '. Each weight change also moves most clients to a different pod, on stable too';
+      advice += ` If pods hold session state, remove ${DISABLE_COOKIES_ANNOTATION} to enable the router's cookie.`;
+    }
+    return [createRouteFinding('openshift-source-balance', route, message, advice)];
   }
-  return !isTlsPassthroughRoute(route) || !hasSingleActiveBackend || BALANCE_ALGORITHMS.includes(balance)
-    ? []
-    : [
-        createRouteFinding(
-          'openshift-source-balance',
-          route,
-          ": the router balances by client IP, but switches to round robin while a second Service has a weight. Stable's clients change pods too",
-          `If pods hold session state, set the annotation ${BALANCE_ANNOTATION}: source. A weight then moves only its share of clients.`,
-        ),
-      ];
+
+  const activeBackends = route.rules.flatMap(({ backends }) => backends).filter(({ weight }) => weight > 0);
+  if (!isTlsPassthroughRoute(route) || activeBackends.length > 1 || BALANCE_ALGORITHMS.includes(balance)) return [];
+  return [
+    createRouteFinding(
+      'openshift-source-balance',
+      route,
+      ": the router balances by client IP, but switches to round robin while a second Service has a weight. Stable's clients change pods too",
+      `If pods hold session state, set the annotation ${BALANCE_ANNOTATION}: source. A weight then moves only its share of clients.`,
+    ),
+  ];
 };
 
 /**
@@ -152,27 +172,24 @@ const checkSourceIpBalancing = (route: WeightedRoute): readonly Finding[] => {
  * https://docs.openshift.com/container-platform/latest/networking/routes/route-configuration.html
  */
 const checkSessionAffinity = (route: WeightedRoute): readonly Finding[] => {
+  if (isTlsPassthroughRoute(route)) {
+    return [
+      createRouteFinding(
+        'route-splits-connections',
+        route,
+        ': with passthrough, weights apply to connections, not to requests',
+        'Open connections stay on their current version.',
+      ),
+    ];
+  }
+  if (!usesSessionCookie(route)) return [];
   return [
-    ...(usesSessionCookie(route)
-      ? [
-          createRouteFinding(
-            'route-version-affinity',
-            route,
-            ': its session cookie pins clients to the pod that served their first request, so only new clients follow the weights',
-            `If the application does not need sticky sessions, set the annotation ${DISABLE_COOKIES_ANNOTATION}: "true". A rollback removes the canary backend, which ends its sessions.`,
-          ),
-        ]
-      : []),
-    ...(isTlsPassthroughRoute(route)
-      ? [
-          createRouteFinding(
-            'route-splits-connections',
-            route,
-            ': with passthrough, weights apply to connections, not to requests',
-            'Open connections stay on their current version.',
-          ),
-        ]
-      : []),
+    createRouteFinding(
+      'route-version-affinity',
+      route,
+      ': its session cookie pins clients to the pod that served their first request, so only new clients follow the weights',
+      `If the application does not need sticky sessions, set the annotation ${DISABLE_COOKIES_ANNOTATION}: "true". A rollback removes the canary backend, which ends its sessions.`,
+    ),
   ];
 };
 
@@ -182,21 +199,20 @@ const verifyRouteAdmission: NonNullable<RouteAdapter['status']> = (route) => {
   return {
     kind: 'refused',
     code: 'route-not-accepted',
-    reason: formatNotAdmittedMessage(route, rejection.router, rejection.admitted ?? {}),
+    reason: formatNotAdmittedMessage(route, rejection),
   };
 };
 
-const checkOpenShiftRoute: NonNullable<RouteAdapter['check']> = (route, serviceNames, isRolloutStarted) => [
-  ...checkRouteAdmitted(route),
-  ...(isRolloutStarted
-    ? []
-    : [
-        ...checkReencryptCertificate(route, serviceNames),
-        ...checkLeastconnBalancing(route),
-        ...checkSessionAffinity(route),
-        ...checkSourceIpBalancing(route),
-      ]),
-];
+const checkOpenShiftRoute: NonNullable<RouteAdapter['check']> = (route, serviceNames, isRolloutStarted) => {
+  if (isRolloutStarted) return checkRouteAdmitted(route);
+  return [
+    ...checkRouteAdmitted(route),
+    ...checkReencryptCertificate(route, serviceNames),
+    ...checkLeastconnBalancing(route),
+    ...checkSessionAffinity(route),
+    ...checkSourceIpBalancing(route),
+  ];
+};
 
 /** The alias is `openshiftroute`, because `route` is the name of the input and Knative also has a Route kind. */
 const OPENSHIFT_ROUTE = createRouteKind('route.openshift.io/v1', 'Route', 'routes', [
@@ -212,10 +228,10 @@ const BACKEND_LIST_FORMAT: BackendListFormat = { weight: 'weight', absent: () =>
 
 const createOpenShiftBackendParser =
   (namespace: string, serviceNames: ServiceNames) =>
-  (entry: UnknownRecord): BackendDescription | null => {
-    const name = asString(entry['name']);
+  (entry: RouteTargetReference): BackendDescription | null => {
+    const name = asString(entry.name);
     if (name === null) return null;
-    const isService = ['Service', '', null].includes(asString(entry['kind']));
+    const isService = !entry.kind || entry.kind === 'Service';
     const role = classifyBackendService(isService ? { name, namespace } : null, serviceNames);
     return { role, name, pair: '', key: name, identity: ['/name'] };
   };
@@ -224,14 +240,14 @@ const TO_POINTER = '/spec/to';
 const ALTERNATES_POINTER = '/spec/alternateBackends';
 
 const parseRouteBackends = (
-  spec: UnknownRecord,
+  spec: OpenShiftRouteSpec,
   namespace: string,
   serviceNames: ServiceNames,
 ): readonly Backend[] | null => {
   const describeEntry = createOpenShiftBackendParser(namespace, serviceNames);
-  const primaryEntries = parseBackendList([spec['to']], TO_POINTER, describeEntry, BACKEND_LIST_FORMAT);
+  const primaryEntries = parseBackendList([spec.to], TO_POINTER, describeEntry, BACKEND_LIST_FORMAT);
   const alternates = parseBackendList(
-    spec['alternateBackends'] ?? [],
+    spec.alternateBackends ?? [],
     ALTERNATES_POINTER,
     describeEntry,
     BACKEND_LIST_FORMAT,
@@ -247,13 +263,13 @@ const parseRouteBackends = (
 };
 
 const parseOpenShiftRouteRules: RouteAdapter['rules'] = (object, serviceNames) => {
-  const spec = asRecord(object['spec']);
+  const spec = getOpenShiftRouteSpec(object);
   const backends = parseRouteBackends(spec, object.metadata.namespace ?? serviceNames.namespace, serviceNames);
   if (backends === null) return problem('spec.to and spec.alternateBackends do not name Services with integer weights');
   const rule: RouteRule = {
     index: 0,
     text: 'spec',
-    signature: toCanonicalJson([spec['host'], spec['path']]),
+    signature: toCanonicalJson([spec.host, spec.path]),
     backends,
     form: null,
   };
@@ -265,33 +281,31 @@ const parseOpenShiftRouteRules: RouteAdapter['rules'] = (object, serviceNames) =
 
 const insertCanaryBackend: RouteAdapter['insert'] = (_rule, stable, { canary }, { canaryService }, object) => {
   const entry = cloneJsonWithChanges(stable.fields, { name: canaryService, weight: canary });
-  return Array.isArray(asRecord(object['spec'])['alternateBackends'])
+  return Array.isArray(getOpenShiftRouteSpec(object).alternateBackends)
     ? [buildAddOperation(`${ALTERNATES_POINTER}/-`, entry)]
     : [buildAddOperation(ALTERNATES_POINTER, [entry])];
 };
 
-const hasSingleAlternateBackend = (object: KubeObject): boolean =>
-  asArray(asRecord(object['spec'])['alternateBackends']).length === 1;
-
 /**
  * Removing the last alternate backend also removes the list, because the API server does not keep an empty one. A
- * delayed rollback patch is rejected if an alternate was added since. If the canary was moved to `spec.to`, which
- * cannot be removed, stable replaces it with the combined weight.
+ * delayed rollback patch is rejected if an alternate was added since.
  */
+const removeAlternateBackend = (object: KubeObject, { at }: Backend): readonly PatchOperation[] => {
+  const operations = [buildRemoveOperation(at)];
+  if (getOpenShiftRouteSpec(object).alternateBackends?.length === 1) {
+    operations.push(buildTestOperation(ALTERNATES_POINTER, []), buildRemoveOperation(ALTERNATES_POINTER));
+  }
+  return operations;
+};
+
+/** If the canary was moved to `spec.to`, which cannot be removed, stable replaces it with the combined weight. */
 const removeRouteBackend: RouteAdapter['remove'] = ({ backends }, backend, object) => {
+  if (backend.at !== TO_POINTER) return removeAlternateBackend(object, backend);
   const stable = backends.find(({ role }) => role === 'stable');
-  const removeListOperations = hasSingleAlternateBackend(object)
-    ? [buildTestOperation(ALTERNATES_POINTER, []), buildRemoveOperation(ALTERNATES_POINTER)]
-    : [];
-  const removeAlternateAt = (pointer: string): readonly PatchOperation[] => [
-    buildRemoveOperation(pointer),
-    ...removeListOperations,
-  ];
-  if (backend.at !== TO_POINTER) return removeAlternateAt(backend.at);
   if (stable === undefined) return [];
   return [
     buildAddOperation(TO_POINTER, cloneJsonWithChanges(stable.fields, { weight: stable.weight + backend.weight })),
-    ...removeAlternateAt(stable.at),
+    ...removeAlternateBackend(object, stable),
   ];
 };
 
@@ -307,12 +321,10 @@ const openshiftRouteAdapter: RouteAdapter = {
   check: checkOpenShiftRoute,
   status: verifyRouteAdmission,
   fields: ({ backends }, { service, canaryService }, isScaled) => {
+    const canaryField = `spec.alternateBackends[${canaryService}]`;
+    if (isScaled) return [canaryField, 'spec.to.weight', 'spec.alternateBackends[].weight'];
     const isStablePrimary = backends.some(({ role, at }) => role === 'stable' && at === TO_POINTER);
-    const stableWeightField = isStablePrimary ? 'spec.to.weight' : `spec.alternateBackends[${service}].weight`;
-    return [
-      `spec.alternateBackends[${canaryService}]`,
-      ...(isScaled ? ['spec.to.weight', 'spec.alternateBackends[].weight'] : [stableWeightField]),
-    ];
+    return [canaryField, isStablePrimary ? 'spec.to.weight' : `spec.alternateBackends[${service}].weight`];
   },
 };
 
