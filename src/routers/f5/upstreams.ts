@@ -1,29 +1,33 @@
 import { truncateNameWithHash } from '../../kube/objects/fencing-tokens.ts';
-import { buildAddOperation, buildRemoveOperation, buildTestOperation } from '../../kube/objects/json-patch.ts';
+import {
+  buildAddOperation,
+  buildRemoveOperation,
+  buildTestOperation,
+  type PatchOperation,
+} from '../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
 import type { BackendRole, RouteAdapter, ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
 import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
 import { listBackendsByRole } from '../base/weighted/rules.ts';
+import { getVirtualServerSpec, type VirtualServerAction, type VirtualServerUpstream } from './virtual-server.ts';
 
 /**
  * Returns the name of an action's upstream and the JSON Pointer to it. Returns null for a redirect or a direct
  * response.
  */
-export const findActionUpstream = (action: UnknownRecord): { readonly at: string; readonly name: string } | null => {
-  const pass = asString(action['pass']);
-  const proxyUpstream = asString(asRecord(action['proxy'])['upstream']);
-  if (pass !== null) return { at: '/action/pass', name: pass };
-  return proxyUpstream === null ? null : { at: '/action/proxy/upstream', name: proxyUpstream };
+export const findActionUpstream = (
+  action: VirtualServerAction | undefined,
+): { readonly at: string; readonly name: string } | null => {
+  if (action?.pass !== undefined) return { at: '/action/pass', name: action.pass };
+  if (action?.proxy?.upstream !== undefined) return { at: '/action/proxy/upstream', name: action.proxy.upstream };
+  return null;
 };
 
 /** Returns a copy of the action that routes to another upstream. */
-export const withUpstream = (action: unknown, name: string): Json => {
-  const fields = asRecord(action);
-  return asString(fields['pass']) === null
-    ? cloneJsonWithChanges(fields, { proxy: cloneJsonWithChanges(asRecord(fields['proxy']), { upstream: name }) })
-    : cloneJsonWithChanges(fields, { pass: name });
+export const withUpstream = (action: VirtualServerAction, name: string): Json => {
+  if (action.pass !== undefined) return cloneJsonWithChanges({ ...action, pass: name });
+  return cloneJsonWithChanges({ ...action, proxy: { ...action.proxy, upstream: name } });
 };
 
 /**
@@ -32,10 +36,8 @@ export const withUpstream = (action: unknown, name: string): Json => {
  */
 const MAX_UPSTREAM_NAME_LENGTH = 63;
 
-export const listUpstreams = (object: KubeObject): readonly UnknownRecord[] =>
-  asArray(asRecord(object['spec'])['upstreams']).map(asRecord);
-
-export const getUpstreamName = (upstream: UnknownRecord): string | null => asString(upstream['name']);
+export const listUpstreams = (object: KubeObject): readonly VirtualServerUpstream[] =>
+  getVirtualServerSpec(object).upstreams ?? [];
 
 /** Returns the name of the canary upstream that belongs to one of stable's upstreams. */
 export const toCanaryUpstreamName = (name: string): string =>
@@ -47,12 +49,12 @@ export const toPreviewUpstreamName = (name: string): string =>
 
 /** An upstream references a Service in another namespace as `namespace/name`. */
 export const isUpstreamForService = (
-  upstream: UnknownRecord,
+  upstream: VirtualServerUpstream,
   namespace: string,
   service: string | null,
   serviceNames: ServiceNames,
 ): boolean => {
-  const [serviceName, serviceNamespace] = (asString(upstream['service']) ?? '').split('/').reverse();
+  const [serviceName, serviceNamespace] = (upstream.service ?? '').split('/').reverse();
   return service !== null && serviceName === service && (serviceNamespace ?? namespace) === serviceNames.namespace;
 };
 
@@ -63,44 +65,41 @@ export const isUpstreamForService = (
 export const listPreviewUpstreamNames = (object: KubeObject, serviceNames: ServiceNames): ReadonlySet<string> => {
   if (serviceNames.preview === undefined) return new Set();
   const upstreams = listUpstreams(object);
-  const upstreamNames = new Set(upstreams.map(getUpstreamName));
+  const upstreamNames = new Set(upstreams.map(({ name }) => name));
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
   const stable = upstreams.filter((upstream) =>
     isUpstreamForService(upstream, namespace, serviceNames.service, serviceNames),
   );
   return new Set(
-    stable
-      .map((upstream) => toPreviewUpstreamName(getUpstreamName(upstream) ?? ''))
-      .filter((name) => upstreamNames.has(name)),
+    stable.map((upstream) => toPreviewUpstreamName(upstream.name ?? '')).filter((name) => upstreamNames.has(name)),
   );
 };
 
 /** Whether an upstream belongs to stable, the canary or another Service. */
-export interface UpstreamClassification {
+interface UpstreamClassification {
   readonly role: BackendRole;
   /** The name of the stable upstream that this upstream is, or is a copy of. */
   readonly pair: string;
 }
 
+export type ClassifyUpstream = (name: string) => UpstreamClassification;
+
 /**
  * Creates a function that classifies upstreams by name. A split may still reference the canary upstream after its
  * definition was removed.
  */
-export const createUpstreamClassifier = (
-  object: KubeObject,
-  serviceNames: ServiceNames,
-): ((name: string) => UpstreamClassification) => {
+export const createUpstreamClassifier = (object: KubeObject, serviceNames: ServiceNames): ClassifyUpstream => {
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
   const previewNames = listPreviewUpstreamNames(object, serviceNames);
-  const upstreams = listUpstreams(object).filter((upstream) => !previewNames.has(getUpstreamName(upstream) ?? ''));
+  const upstreams = listUpstreams(object).filter((upstream) => !previewNames.has(upstream.name ?? ''));
   const listUpstreamNames = (service: string | null): readonly string[] =>
     upstreams
       .filter((upstream) => isUpstreamForService(upstream, namespace, service, serviceNames))
-      .flatMap((upstream) => getUpstreamName(upstream) ?? []);
+      .flatMap((upstream) => upstream.name ?? []);
   const stable = new Set(listUpstreamNames(serviceNames.service));
   const canary = new Set(listUpstreamNames(serviceNames.canaryService));
   const stableByCanaryName = new Map([...stable].map((name) => [toCanaryUpstreamName(name), name]));
-  const definedNames = new Set(upstreams.map(getUpstreamName));
+  const definedNames = new Set(upstreams.map(({ name }) => name));
   return (name) => {
     if (stable.has(name)) return { role: 'stable', pair: name };
     const isCanary =
@@ -111,14 +110,14 @@ export const createUpstreamClassifier = (
 };
 
 /** Lists the stable upstreams that the route's rules reference. */
-export const listUsedStableUpstreams = (route: WeightedRoute): readonly UnknownRecord[] => {
+export const listUsedStableUpstreams = (route: WeightedRoute): readonly VirtualServerUpstream[] => {
   const usedNames = new Set(route.rules.flatMap((rule) => listBackendsByRole(rule, 'stable').map(({ pair }) => pair)));
-  return listUpstreams(route.object).filter((upstream) => usedNames.has(getUpstreamName(upstream) ?? ''));
+  return listUpstreams(route.object).filter((upstream) => usedNames.has(upstream.name ?? ''));
 };
 
 /** Formats an upstream's `service` field for another Service. A `namespace/name` reference keeps its namespace. */
-export const formatUpstreamService = (upstream: UnknownRecord, service: string): string => {
-  const [, namespace] = (asString(upstream['service']) ?? '').split('/').reverse();
+export const formatUpstreamService = (upstream: VirtualServerUpstream, service: string): string => {
+  const [, namespace] = (upstream.service ?? '').split('/').reverse();
   return namespace === undefined ? service : `${namespace}/${service}`;
 };
 
@@ -129,40 +128,42 @@ export const formatUpstreamService = (upstream: UnknownRecord, service: string):
  * The name may contain letters, digits and `_`: https://github.com/nginx/kubernetes-ingress at 0eb3072 (5.5):
  * pkg/apis/configuration/validation/virtualserver.go (cookieNameFmt)
  */
-export const getCanarySessionCookieName = (upstream: UnknownRecord): string | null =>
+export const getCanarySessionCookieName = (upstream: VirtualServerUpstream): string | null =>
   buildSessionCookieName(upstream, 'canary');
 
-const buildSessionCookieName = (upstream: UnknownRecord, role: string): string | null => {
-  const { enable, name } = asRecord(upstream['sessionCookie']);
-  const cookieName = enable === true ? asString(name) : null;
-  return cookieName === null ? null : `${cookieName}_${role}`;
+const buildSessionCookieName = (upstream: VirtualServerUpstream, role: string): string | null => {
+  const { enable, name } = upstream.sessionCookie ?? {};
+  return enable === true && name !== undefined ? `${name}_${role}` : null;
 };
 
 /** Copies an upstream under a new name, and points the copy at another Service. */
 export const copyUpstreamForService = (
-  upstream: UnknownRecord,
+  upstream: VirtualServerUpstream,
   name: string,
   service: string,
   role: 'canary' | 'preview',
 ): Json => {
   const cookie = buildSessionCookieName(upstream, role);
-  return cloneJsonWithChanges(upstream, {
+  return cloneJsonWithChanges({
+    ...upstream,
     name,
     service: formatUpstreamService(upstream, service),
-    ...(cookie === null
-      ? {}
-      : { sessionCookie: cloneJsonWithChanges(asRecord(upstream['sessionCookie']), { name: cookie }) }),
+    ...(cookie === null ? {} : { sessionCookie: { ...upstream.sessionCookie, name: cookie } }),
   });
 };
 
 /** Builds the operations that add a canary copy of each stable upstream that the rules use. */
 export const addCanaryUpstreams: NonNullable<RouteAdapter['define']> = (route, { canaryService }) => {
-  const definedNames = new Set(listUpstreams(route.object).map(getUpstreamName));
-  return listUsedStableUpstreams(route).flatMap((upstream) => {
-    const name = toCanaryUpstreamName(getUpstreamName(upstream) ?? '');
-    if (canaryService === null || definedNames.has(name)) return [];
-    return [buildAddOperation('/spec/upstreams/-', copyUpstreamForService(upstream, name, canaryService, 'canary'))];
-  });
+  if (canaryService === null) return [];
+  const definedNames = new Set(listUpstreams(route.object).map(({ name }) => name));
+  const operations: PatchOperation[] = [];
+  for (const upstream of listUsedStableUpstreams(route)) {
+    const name = toCanaryUpstreamName(upstream.name ?? '');
+    if (definedNames.has(name)) continue;
+    const canaryUpstream = copyUpstreamForService(upstream, name, canaryService, 'canary');
+    operations.push(buildAddOperation('/spec/upstreams/-', canaryUpstream));
+  }
+  return operations;
 };
 
 /**
@@ -175,18 +176,14 @@ export const removeCanaryUpstreams: NonNullable<RouteAdapter['undefine']> = (rou
   const canaryNames = new Set(
     upstreams
       .filter((upstream) => isUpstreamForService(upstream, namespace, serviceNames.service, serviceNames))
-      .map((upstream) => toCanaryUpstreamName(getUpstreamName(upstream) ?? '')),
+      .map((upstream) => toCanaryUpstreamName(upstream.name ?? '')),
   );
-  return upstreams
-    .flatMap((upstream, index) => {
-      const name = getUpstreamName(upstream);
-      const isCanaryUpstream =
-        name !== null &&
-        canaryNames.has(name) &&
-        isUpstreamForService(upstream, namespace, serviceNames.canaryService, serviceNames);
-      const pointer = `/spec/upstreams/${index}`;
-      return isCanaryUpstream ? [[buildTestOperation(`${pointer}/name`, name), buildRemoveOperation(pointer)]] : [];
-    })
-    .reverse()
-    .flat();
+  const operations: PatchOperation[] = [];
+  for (const [index, upstream] of upstreams.entries()) {
+    if (upstream.name === undefined || !canaryNames.has(upstream.name)) continue;
+    if (!isUpstreamForService(upstream, namespace, serviceNames.canaryService, serviceNames)) continue;
+    const pointer = `/spec/upstreams/${index}`;
+    operations.unshift(buildTestOperation(`${pointer}/name`, upstream.name), buildRemoveOperation(pointer));
+  }
+  return operations;
 };
