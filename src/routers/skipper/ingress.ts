@@ -1,4 +1,5 @@
 import type { Finding } from '../../findings/finding.ts';
+import type { IngressPath } from '../../kube/objects/built-in.ts';
 import {
   buildAddOperation,
   buildAnnotationPointer,
@@ -8,7 +9,7 @@ import {
   type PatchOperation,
 } from '../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { asCount, asRecord, asString, toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
+import { asCount, asRecord, asString, toCanonicalJson } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { buildPodAffinityFinding, createRouteFinding } from '../base/findings.ts';
 import { createIngressKind, getIngressSpec, hasIngressClass, listIngressPaths } from '../base/ingress.ts';
@@ -30,14 +31,14 @@ import {
 import { cloneJsonWithChanges } from '../base/weighted/entries.ts';
 import { listBackendsByRole } from '../base/weighted/rules.ts';
 import { CONSISTENT_HASH, hasTrafficPredicate } from './predicates.ts';
-import { checkAnnotationRoutePriorities } from './route-priority.ts';
+import { checkAnnotationRoutePriorities, SKIPPER_PREDICATE_ANNOTATION } from './route-priority.ts';
 
 /** One path of an Ingress rule, with all backends that are listed for it. */
 interface PathGroup {
   /** The path's location for messages, such as `spec.rules[0].http.paths[/]`. */
   readonly text: string;
   readonly signature: string;
-  readonly entries: readonly { readonly service: string; readonly at: string; readonly fields: UnknownRecord }[];
+  readonly entries: readonly { readonly service: string; readonly at: string; readonly fields: IngressPath }[];
   /** A Service that is listed more than once for this path, or null. Only one of its entries would get the weight. */
   readonly duplicateService: string | null;
 }
@@ -72,7 +73,8 @@ const findServicesSharingWeights = (
   stable: string,
   canary: string | null,
 ): ReadonlySet<string> => {
-  const services = new Set([stable, ...(canary === null ? [] : [canary])]);
+  const services = new Set([stable]);
+  if (canary !== null) services.add(canary);
   for (let previousSize = 0; previousSize < services.size; ) {
     previousSize = services.size;
     for (const { entries } of groups)
@@ -138,7 +140,6 @@ const mergeSkipperIngressOperations = (
  */
 export const BACKEND_WEIGHTS_ANNOTATION = 'zalando.org/backend-weights';
 const LOAD_BALANCER_ANNOTATION = 'zalando.org/skipper-loadbalancer';
-const PREDICATE_ANNOTATION = 'zalando.org/skipper-predicate';
 /** Limits the size of the weights annotation, because its text is saved in the rollout state once for each path. */
 const MAX_ANNOTATION_LENGTH = 4000;
 
@@ -255,21 +256,24 @@ const removePathAndWeight = ({ at, weightAt }: Backend): readonly PatchOperation
  */
 const restoreWeightsAnnotation: NonNullable<RouteAdapter['restoreForm']> = (rule, record, object) => {
   const canaries = listBackendsByRole(rule, 'canary');
-  const weightOperations = rule.backends.flatMap((backend) => {
-    if (backend.role === 'canary') return [buildRemoveOperation(backend.weightAt)];
+  const weightOperations: PatchOperation[] = [];
+  for (const backend of rule.backends) {
+    if (backend.role === 'canary') {
+      weightOperations.push(buildRemoveOperation(backend.weightAt));
+      continue;
+    }
     const originalWeight =
       backend.role === 'stable' ? record.stable[0] : record.foreign.find(({ key }) => key === backend.key);
-    return originalWeight === undefined ? [] : buildOriginalWeightOperations(backend, originalWeight);
-  });
+    if (originalWeight !== undefined) weightOperations.push(...buildOriginalWeightOperations(backend, originalWeight));
+  }
   const originalText = asString(asRecord(record.form)['text']);
   const restoreOperations = buildRestoreAnnotationOperations(
     object,
     { key: BACKEND_WEIGHTS_ANNOTATION, root: DECODED_POINTER_PREFIX, before: originalText },
     weightOperations,
   );
-  return restoreOperations === null
-    ? null
-    : [...canaries.map(({ at }) => buildRemoveOperation(at)), ...restoreOperations];
+  if (restoreOperations === null) return null;
+  return [...canaries.map(({ at }) => buildRemoveOperation(at)), ...restoreOperations];
 };
 
 const isStableDefaultBackend = (object: KubeObject, { service }: ServiceNames): boolean =>
@@ -288,22 +292,22 @@ const checkDefaultBackend = (route: WeightedRoute, serviceNames: ServiceNames): 
   ];
 };
 
-const checkTrafficPredicateAnnotation = (route: WeightedRoute): readonly Finding[] =>
-  hasTrafficPredicate(route.object.metadata.annotations?.[PREDICATE_ANNOTATION] ?? '')
-    ? [
-        createRouteFinding(
-          'skipper-traffic-predicate',
-          route,
-          `: annotation ${PREDICATE_ANNOTATION} has a Traffic() predicate, which cannot be combined with weights`,
-          `Use weights in ${BACKEND_WEIGHTS_ANNOTATION} instead.`,
-        ),
-      ]
-    : [];
+const checkTrafficPredicateAnnotation = (route: WeightedRoute): readonly Finding[] => {
+  if (!hasTrafficPredicate(route.object.metadata.annotations?.[SKIPPER_PREDICATE_ANNOTATION] ?? '')) return [];
+  return [
+    createRouteFinding(
+      'skipper-traffic-predicate',
+      route,
+      `: annotation ${SKIPPER_PREDICATE_ANNOTATION} has a Traffic() predicate, which cannot be combined with weights`,
+      `Use weights in ${BACKEND_WEIGHTS_ANNOTATION} instead.`,
+    ),
+  ];
+};
 
-const checkConsistentHashAnnotation = (route: WeightedRoute): readonly Finding[] =>
-  route.object.metadata.annotations?.[LOAD_BALANCER_ANNOTATION] === CONSISTENT_HASH
-    ? [buildPodAffinityFinding(route, `${CONSISTENT_HASH} in annotation ${LOAD_BALANCER_ANNOTATION}`)]
-    : [];
+const checkConsistentHashAnnotation = (route: WeightedRoute): readonly Finding[] => {
+  if (route.object.metadata.annotations?.[LOAD_BALANCER_ANNOTATION] !== CONSISTENT_HASH) return [];
+  return [buildPodAffinityFinding(route, `${CONSISTENT_HASH} in annotation ${LOAD_BALANCER_ANNOTATION}`)];
+};
 
 /** Creates a function that counts the backends which share a rule's Ingress path. */
 const createPathBackendCounter = (object: KubeObject) => {
@@ -330,17 +334,17 @@ export const skipperIngressAdapter: RouteAdapter = {
   routesOutsideRules: (object, serviceNames) => isStableDefaultBackend(object, serviceNames) || null,
   insert: (_rule, stable, { canary }, { canaryService }, object) => {
     if (canaryService === null) return [];
-    const firstEntry = groupIngressBackendsByPath(object).find(({ entries }) =>
-      entries.some(({ at }) => at === stable.at),
-    )?.entries[0];
-    const backend = asRecord(stable.fields['backend']);
-    const service = cloneJsonWithChanges(asRecord(backend['service']), { name: canaryService });
+    const entries = groupIngressBackendsByPath(object).find((group) =>
+      group.entries.some(({ at }) => at === stable.at),
+    )?.entries;
+    const { backend }: Partial<IngressPath> = stable.fields;
+    const canaryBackend = { ...backend, service: { ...backend?.service, name: canaryService } };
     return [
       // The canary is inserted ahead of its path's other entries, so that only its route gains Skipper predicates (see
       // `buildInsertFirstOperation`).
       buildAddOperation(
-        firstEntry?.at ?? stable.at,
-        cloneJsonWithChanges(stable.fields, { backend: cloneJsonWithChanges(backend, { service }) }),
+        entries?.[0]?.at ?? stable.at,
+        cloneJsonWithChanges({ ...stable.fields, backend: canaryBackend }),
       ),
       buildAddOperation(buildServiceWeightPointer(canaryService), canary),
     ];
@@ -348,22 +352,22 @@ export const skipperIngressAdapter: RouteAdapter = {
   remove: (_rule, backend) => removePathAndWeight(backend),
   restoreForm: restoreWeightsAnnotation,
   rename: ({ at }, { service }) => (service === null ? [] : [buildAddOperation(`${at}/backend/service/name`, service)]),
-  undefine: ({ object }, { canaryService }) =>
-    canaryService !== null &&
-    Object.hasOwn(parseAnnotationObject(object, BACKEND_WEIGHTS_ANNOTATION) ?? {}, canaryService)
-      ? [buildRemoveOperation(buildServiceWeightPointer(canaryService))]
-      : [],
+  undefine: ({ object }, { canaryService }) => {
+    const weights = parseAnnotationObject(object, BACKEND_WEIGHTS_ANNOTATION) ?? {};
+    if (canaryService === null || !Object.hasOwn(weights, canaryService)) return [];
+    return [buildRemoveOperation(buildServiceWeightPointer(canaryService))];
+  },
   encode: ({ object }, operations, shouldTestOldText) =>
     mergeSkipperIngressOperations(object, BACKEND_WEIGHTS_ANNOTATION, operations, shouldTestOldText),
-  check: (route, serviceNames, isRolloutStarted) =>
-    isRolloutStarted
-      ? []
-      : [
-          ...checkDefaultBackend(route, serviceNames),
-          ...checkTrafficPredicateAnnotation(route),
-          ...checkAnnotationRoutePriorities(route, createPathBackendCounter(route.object)),
-          ...checkConsistentHashAnnotation(route),
-        ],
+  check: (route, serviceNames, isRolloutStarted) => {
+    if (isRolloutStarted) return [];
+    return [
+      ...checkDefaultBackend(route, serviceNames),
+      ...checkTrafficPredicateAnnotation(route),
+      ...checkAnnotationRoutePriorities(route, createPathBackendCounter(route.object)),
+      ...checkConsistentHashAnnotation(route),
+    ];
+  },
   fields: ({ text }, { canaryService }) => [
     `${text}[${canaryService}]`,
     `metadata.annotations[${BACKEND_WEIGHTS_ANNOTATION}]`,

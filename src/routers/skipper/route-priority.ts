@@ -1,11 +1,11 @@
 // Finds Skipper routes that would lose requests to the canary's route, because it has more predicates.
 import type { Finding } from '../../findings/finding.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { asArray, asRecord, asString } from '../../util/shape.ts';
 import { createRouteFinding } from '../base/findings.ts';
 import type { RouteRule, WeightedRoute } from '../base/weighted/adapter.ts';
-import { hasStableBackend, listBackendsByRole } from '../base/weighted/rules.ts';
+import { hasStableBackend } from '../base/weighted/rules.ts';
 import { countPredicates, stripEskipStringLiterals } from './predicates.ts';
+import { findStableRuleForRoute, listRouteGroupRoutes, type RouteGroupRoute } from './route-group-spec.ts';
 
 export const SKIPPER_ROUTES_ANNOTATION = 'zalando.org/skipper-routes';
 export const SKIPPER_PREDICATE_ANNOTATION = 'zalando.org/skipper-predicate';
@@ -59,40 +59,35 @@ const buildRoutePriorityFinding = (
  * have the same ones.
  */
 export const parseRouteGroupRouteRank = (
-  value: unknown,
+  { path, pathSubtree, pathRegexp, methods = [], predicates = [] }: RouteGroupRoute,
   index: number,
-): RankedRoute & { readonly path: string; readonly isDefault: boolean } => {
-  const { path, pathSubtree, pathRegexp, methods, predicates, backends } = asRecord(value);
-  const methodNames = asArray(methods).flatMap((method) => asString(method)?.toUpperCase() ?? []);
-  const predicateCounts = asArray(predicates).map((predicate) => countPredicates(asString(predicate) ?? ''));
+): RankedRoute & { readonly path: string } => {
+  let predicateCount = predicates.reduce((sum, predicate) => sum + countPredicates(predicate), 0);
+  if (methods.length > 0) predicateCount += 1;
+  if (pathRegexp !== undefined) predicateCount += 1;
   return {
     text: `spec.routes[${index}]`,
-    path: (asString(path) ?? asString(pathSubtree) ?? '').replace(/\/$/, ''),
-    methods: methodNames,
-    predicates: predicateCounts.reduce(
-      (sum, count) => sum + count,
-      (methodNames.length > 0 ? 1 : 0) + (asString(pathRegexp) === null ? 0 : 1),
-    ),
-    isDefault: asArray(backends).length === 0,
+    path: (path ?? pathSubtree ?? '').replace(/\/$/, ''),
+    methods: methods.map((method) => method.toUpperCase()),
+    predicates: predicateCount,
   };
 };
 
 /** Reports the routes in the same RouteGroup that would lose requests to the canary's route. */
 export const checkRouteGroupPriorities = (route: WeightedRoute): readonly Finding[] => {
-  const rankedRoutes = asArray(asRecord(route.object['spec'])['routes']).map(parseRouteGroupRouteRank);
-  const findRuleForRoute = ({ text, isDefault }: (typeof rankedRoutes)[number]): RouteRule | undefined =>
-    route.rules.find((rule) => rule.text === (isDefault ? 'spec.defaultBackends' : `${text}.backends`));
-  return rankedRoutes.flatMap((stableRoute) => {
-    const rule = findRuleForRoute(stableRoute);
-    if (rule === undefined || listBackendsByRole(rule, 'stable').length === 0) return [];
-    const { length } = rule.backends;
-    return rankedRoutes
-      .filter(
-        (otherRoute) =>
-          otherRoute.path === stableRoute.path && wouldCanaryOutrankRoute(stableRoute, otherRoute, length),
-      )
-      .map((other) => buildRoutePriorityFinding(route, stableRoute.text, other.text, length));
-  });
+  const rankedRoutes = listRouteGroupRoutes(route.object).map(parseRouteGroupRouteRank);
+  const findings: Finding[] = [];
+  for (const [index, stableRoute] of rankedRoutes.entries()) {
+    const rule = findStableRuleForRoute(route, index);
+    if (rule === undefined) continue;
+    const backendCount = rule.backends.length;
+    for (const otherRoute of rankedRoutes) {
+      if (otherRoute.path === stableRoute.path && wouldCanaryOutrankRoute(stableRoute, otherRoute, backendCount)) {
+        findings.push(buildRoutePriorityFinding(route, stableRoute.text, otherRoute.text, backendCount));
+      }
+    }
+  }
+  return findings;
 };
 
 /**
@@ -118,7 +113,7 @@ export const checkAnnotationRoutePriorities = (
   countBackends: (rule: RouteRule) => number,
 ): readonly Finding[] => {
   const maxBackends = Math.max(0, ...route.rules.filter(hasStableBackend).map(countBackends));
-  return wouldOutrankAnnotationRoute(route.object, maxBackends)
-    ? [buildRoutePriorityFinding(route, 'the paths', `a route in annotation ${SKIPPER_ROUTES_ANNOTATION}`, maxBackends)]
-    : [];
+  if (!wouldOutrankAnnotationRoute(route.object, maxBackends)) return [];
+  const otherLabel = `a route in annotation ${SKIPPER_ROUTES_ANNOTATION}`;
+  return [buildRoutePriorityFinding(route, 'the paths', otherLabel, maxBackends)];
 };
