@@ -68,9 +68,10 @@ export const listAlbIngressBackends = (object: KubeObject): readonly AlbIngressB
   ].filter(({ service }) => !service.startsWith(PREVIEW_ACTION_PREFIX));
 
 /** Lists the names of the ALB actions that the Ingress uses, without duplicates. */
-export const listAlbActionNames = (object: KubeObject): readonly string[] => [
-  ...new Set(listAlbIngressBackends(object).flatMap(({ isAction, service }) => (isAction ? [service] : []))),
-];
+export const listAlbActionNames = (object: KubeObject): readonly string[] => {
+  const actionBackends = listAlbIngressBackends(object).filter(({ isAction }) => isAction);
+  return [...new Set(actionBackends.map(({ service }) => service))];
+};
 
 /** Returns the key as it is spelled in the object, ignoring case. Returns null if there is no such key. */
 export const findKeyIgnoringCase = (fields: UnknownRecord, name: string): string | null =>
@@ -91,16 +92,20 @@ const hasCaseInsensitiveDuplicateKey = (value: unknown): boolean => {
   return new Set(keys).size < keys.length || Object.values(value).some(hasCaseInsensitiveDuplicateKey);
 };
 
-const TARGET_GROUP_FIELDS = { serviceName: '', servicePort: '', targetGroupARN: '', targetGroupName: '', weight: '' };
-const normaliseTargetGroupKeys = (entry: unknown): unknown =>
-  isRecord(entry)
-    ? Object.fromEntries(
-        Object.keys(TARGET_GROUP_FIELDS).flatMap((name) => {
-          const value = getFieldIgnoringCase(entry, name);
-          return value === undefined ? [] : [[name, value]];
-        }),
-      )
-    : entry;
+const TARGET_GROUP_FIELDS = ['serviceName', 'servicePort', 'targetGroupARN', 'targetGroupName', 'weight'] as const;
+
+/** A target group of a forward action, after its keys were normalised. The API server does not validate the values. */
+type TargetGroup = Partial<Record<(typeof TARGET_GROUP_FIELDS)[number], unknown>>;
+
+const normaliseTargetGroupKeys = (entry: unknown): unknown => {
+  if (!isRecord(entry)) return entry;
+  const targetGroup: TargetGroup = {};
+  for (const name of TARGET_GROUP_FIELDS) {
+    const value = getFieldIgnoringCase(entry, name);
+    if (value !== undefined) targetGroup[name] = value;
+  }
+  return targetGroup;
+};
 
 /**
  * Extracts the target group's name from its ARN, such as `app` from
@@ -111,8 +116,7 @@ const parseTargetGroupName = (arn: string): string =>
 
 const createTargetGroupParser =
   (namespace: string, serviceNames: ServiceNames) =>
-  (entry: UnknownRecord): BackendDescription | null => {
-    const { serviceName, servicePort, targetGroupARN, targetGroupName } = entry;
+  ({ serviceName, servicePort, targetGroupARN, targetGroupName }: TargetGroup): BackendDescription | null => {
     const service = asString(serviceName);
     const group = asString(targetGroupARN) ?? asString(targetGroupName);
     if (service === null && group === null) return null;
@@ -145,16 +149,12 @@ const parseTargetGroups = (
     describeEntry,
     DEFAULT_WEIGHT_ZERO_UNLESS_ALONE,
   );
-  return (
-    backends?.map((backend, index) => {
-      const fields = asRecord(list[index]);
-      return {
-        ...backend,
-        fields,
-        weightAt: `${backend.at}/${escapePointerSegment(findKeyIgnoringCase(fields, 'weight') ?? 'weight')}`,
-      };
-    }) ?? null
-  );
+  if (backends === null) return null;
+  return backends.map((backend, index) => {
+    const fields = asRecord(list[index]);
+    const weightKey = findKeyIgnoringCase(fields, 'weight') ?? 'weight';
+    return { ...backend, fields, weightAt: `${backend.at}/${escapePointerSegment(weightKey)}` };
+  });
 };
 
 /** The key and original text of an ALB action annotation, which are saved to restore it. */

@@ -2,7 +2,7 @@ import type { Finding } from '../../findings/finding.ts';
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { formatNameList } from '../../util/name-suggestions.ts';
-import { asCount, asRecord } from '../../util/shape.ts';
+import { asCount, asRecord, type UnknownRecord } from '../../util/shape.ts';
 import { createRouteFinding } from '../base/findings.ts';
 import { truncateQuotedText } from '../base/status.ts';
 import type { RouteAdapter, RouteRule, ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
@@ -49,12 +49,12 @@ const formatForwardActionAdvice = (
   // first.
   const baseName = isFirstPort ? service : `${service}-${port}`;
   const name = annotations[`${ALB_ACTIONS_PREFIX}${baseName}`] === undefined ? baseName : `${baseName}-weighted`;
-  const renamedAnnotations = ANNOTATIONS_KEYED_BY_BACKEND.flatMap((annotationName) => {
-    const text = name === service ? undefined : annotations[`${ALB_ANNOTATION_PREFIX}${annotationName}.${service}`];
-    return text === undefined
-      ? []
-      : [`    ${ALB_ANNOTATION_PREFIX}${annotationName}.${name}: ${quoteYamlString(text)}`];
-  });
+  const renamedAnnotations: string[] = [];
+  for (const annotationName of ANNOTATIONS_KEYED_BY_BACKEND) {
+    const text = annotations[`${ALB_ANNOTATION_PREFIX}${annotationName}.${service}`];
+    if (name === service || text === undefined) continue;
+    renamedAnnotations.push(`    ${ALB_ANNOTATION_PREFIX}${annotationName}.${name}: ${quoteYamlString(text)}`);
+  }
   const targetGroups = [{ serviceName: service, servicePort: port ?? 80, weight: 100 }];
   const action = JSON.stringify({ type: 'forward', forwardConfig: { targetGroups } });
   return [
@@ -92,29 +92,34 @@ const checkPathsWithoutAction = (route: WeightedRoute, { service }: ServiceNames
 /** Reports a path whose action annotation exists only under a different prefix. */
 const checkActionAnnotationPrefix = (route: WeightedRoute): readonly Finding[] => {
   const keys = Object.keys(route.object.metadata.annotations ?? {});
-  return listAlbActionNames(route.object).flatMap((name) => {
-    const misprefixedKey = keys.includes(`${ALB_ACTIONS_PREFIX}${name}`)
-      ? undefined
-      : keys.find((key) => key.endsWith(`/actions.${name}`));
-    if (misprefixedKey === undefined) return [];
-    return [
+  const findings: Finding[] = [];
+  for (const name of listAlbActionNames(route.object)) {
+    if (keys.includes(`${ALB_ACTIONS_PREFIX}${name}`)) continue;
+    const misprefixedKey = keys.find((key) => key.endsWith(`/actions.${name}`));
+    if (misprefixedKey === undefined) continue;
+    findings.push(
       createRouteFinding(
         'alb-annotation-prefix',
         route,
         ` defines its action in the annotation ${truncateForMessage(misprefixedKey)}, but only the prefix ${ALB_ANNOTATION_PREFIX} is supported`,
         'If the prefix is a typo, fix it. If your controller uses a custom prefix, use `route: replicas`.',
       ),
-    ];
-  });
+    );
+  }
+  return findings;
+};
+
+/** Reads the `targetGroupStickinessConfig` of a rule's action annotation. It is empty if the rule has none. */
+const readGroupStickinessConfig = (object: KubeObject, { form }: Pick<RouteRule, 'form'>): UnknownRecord => {
+  const annotation = parseActionAnnotationForm(form);
+  if (annotation === null) return {};
+  const action = parseAnnotationObject(object, annotation.key) ?? {};
+  const forwardConfig = asRecord(getFieldIgnoringCase(action, 'forwardConfig'));
+  return asRecord(getFieldIgnoringCase(forwardConfig, 'targetGroupStickinessConfig'));
 };
 
 const checkTargetGroupStickiness = (route: WeightedRoute, rule: RouteRule): readonly Finding[] => {
-  const form = parseActionAnnotationForm(rule.form);
-  if (form === null || listBackendsByRole(rule, 'stable').length === 0) return [];
-  const forwardConfig = asRecord(
-    getFieldIgnoringCase(parseAnnotationObject(route.object, form.key) ?? {}, 'forwardConfig'),
-  );
-  const stickiness = asRecord(getFieldIgnoringCase(forwardConfig, 'targetGroupStickinessConfig'));
+  const stickiness = readGroupStickinessConfig(route.object, rule);
   const seconds = asCount(getFieldIgnoringCase(stickiness, 'durationSeconds'));
   if (getFieldIgnoringCase(stickiness, 'enabled') !== true) return [];
   return [
@@ -140,15 +145,17 @@ const checkIngressGroup = (route: WeightedRoute): readonly Finding[] => {
   ];
 };
 
-export const checkAlbIngress: NonNullable<RouteAdapter['check']> = (route, serviceNames, isRolloutStarted) =>
-  isRolloutStarted
-    ? []
-    : [
-        ...(route.rules.some(hasStableBackend) ? [] : checkActionAnnotationPrefix(route)),
-        ...checkPathsWithoutAction(route, serviceNames),
-        ...route.rules.flatMap((rule) => checkTargetGroupStickiness(route, rule)),
-        ...checkIngressGroup(route),
-      ];
+export const checkAlbIngress: NonNullable<RouteAdapter['check']> = (route, serviceNames, isRolloutStarted) => {
+  if (isRolloutStarted) return [];
+
+  const stableRules = route.rules.filter(hasStableBackend);
+  const findings: Finding[] = [];
+  if (stableRules.length === 0) findings.push(...checkActionAnnotationPrefix(route));
+  findings.push(...checkPathsWithoutAction(route, serviceNames));
+  for (const rule of stableRules) findings.push(...checkTargetGroupStickiness(route, rule));
+  findings.push(...checkIngressGroup(route));
+  return findings;
+};
 
 /**
  * Target type `instance` needs a node port, which the canary Service does not have, so the controller would stop
@@ -200,13 +207,15 @@ export const checkActionServicePorts = (
  * the canary adds a second even at weight 0. https://github.com/kubernetes-sigs/aws-load-balancer-controller at 225f445
  * (3.5), pkg/ingress
  */
-const listSingleTargetGroupRules = (object: KubeObject, serviceNames: ServiceNames): readonly RouteRule[] =>
-  listAlbActionNames(object).flatMap((name, index) => {
+const listSingleTargetGroupRules = (object: KubeObject, serviceNames: ServiceNames): readonly RouteRule[] => {
+  const rules: RouteRule[] = [];
+  for (const [index, name] of listAlbActionNames(object).entries()) {
     const rule = parseAlbActionRule(object, name, index, serviceNames);
-    if (!rule.ok || rule.value === null) return [];
-    const [firstBackend, ...others] = rule.value.backends;
-    return firstBackend?.role === 'stable' && others.length === 0 ? [rule.value] : [];
-  });
+    if (!rule.ok || rule.value === null) continue;
+    if (rule.value.backends.length === 1 && hasStableBackend(rule.value)) rules.push(rule.value);
+  }
+  return rules;
+};
 
 /**
  * Lists the actions whose authentication would change for all users once the canary is added. The controller applies
@@ -217,10 +226,10 @@ export const listRulesLosingAuth = (
   object: KubeObject,
   service: KubeObject,
   serviceNames: ServiceNames,
-): readonly RouteRule[] =>
-  findAuthAnnotationsToCopy(object, service, serviceNames) === null
-    ? listSingleTargetGroupRules(object, serviceNames)
-    : [];
+): readonly RouteRule[] => {
+  const canCopyAuth = findAuthAnnotationsToCopy(object, service, serviceNames) !== null;
+  return canCopyAuth ? [] : listSingleTargetGroupRules(object, serviceNames);
+};
 
 /**
  * An Ingress's annotations apply to all of its paths, and paths that already have authentication must keep it. Adding a
@@ -296,12 +305,7 @@ const checkStickyTargets = (
         { allow: 'app_cookie' },
       ),
     ];
-  const form = parseActionAnnotationForm(rule.form);
-  const action = (form === null ? null : parseAnnotationObject(route.object, form.key)) ?? {};
-  const groupStickiness = asRecord(
-    getFieldIgnoringCase(asRecord(getFieldIgnoringCase(action, 'forwardConfig')), 'targetGroupStickinessConfig'),
-  );
-  if (getFieldIgnoringCase(groupStickiness, 'enabled') === true) return [];
+  if (getFieldIgnoringCase(readGroupStickinessConfig(route.object, rule), 'enabled') === true) return [];
   return [
     createRouteFinding(
       'alb-sticky-targets',

@@ -6,7 +6,7 @@ import {
   type PatchOperation,
 } from '../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
-import { asRecord, asString, toCanonicalJson } from '../../util/shape.ts';
+import { asRecord, toCanonicalJson } from '../../util/shape.ts';
 import type { ServiceNames, WeightedRoute } from '../base/weighted/adapter.ts';
 import { parseAnnotationObject } from '../base/weighted/annotation.ts';
 import { listBackendsByRole } from '../base/weighted/rules.ts';
@@ -98,17 +98,16 @@ export const findAuthAnnotationsToCopy = (
   const [ingressAnnotations, serviceAnnotations] = [getAlbAnnotations(ingress), getAlbAnnotations(service)];
   if (resolveAlbAuthConfig(serviceAnnotations, ingressAnnotations) === resolveAlbAuthConfig(ingressAnnotations))
     return {};
-  const missingAnnotations = Object.keys(AUTH_DEFAULTS)
-    .map((name) => `${ALB_ANNOTATION_PREFIX}${name}`)
-    .flatMap((key) => {
-      const value = serviceAnnotations[key];
-      return value === undefined || value === ingressAnnotations[key] ? [] : [[key, value] as const];
-    });
-  const hasNoConflict = missingAnnotations.every(([key]) => ingressAnnotations[key] === undefined);
-  return hasNoConflict &&
-    listAlbIngressBackends(ingress).every((backend) => isPathAuthUnaffected(ingress, backend, serviceNames))
-    ? Object.fromEntries(missingAnnotations)
-    : null;
+  const missingAnnotations: Record<string, string> = {};
+  for (const name of Object.keys(AUTH_DEFAULTS)) {
+    const key = `${ALB_ANNOTATION_PREFIX}${name}`;
+    const value = serviceAnnotations[key];
+    if (value === undefined || value === ingressAnnotations[key]) continue;
+    if (ingressAnnotations[key] !== undefined) return null;
+    missingAnnotations[key] = value;
+  }
+  const backends = listAlbIngressBackends(ingress);
+  return backends.every((backend) => isPathAuthUnaffected(ingress, backend, serviceNames)) ? missingAnnotations : null;
 };
 
 /**
@@ -120,16 +119,16 @@ const buildControlPortAnnotations = (
   service: KubeObject,
   { canaryService }: ServiceNames,
 ): AlbAnnotations => {
-  const [stablePrefix, canaryPrefix] = [service.metadata.name, canaryService].map(
-    (name) => `${ALB_ANNOTATION_PREFIX}target-control-port.${name}.`,
-  );
+  const stablePrefix = `${ALB_ANNOTATION_PREFIX}target-control-port.${service.metadata.name}.`;
+  const canaryPrefix = `${ALB_ANNOTATION_PREFIX}target-control-port.${canaryService}.`;
   const mergedAnnotations = { ...getAlbAnnotations(ingress), ...getAlbAnnotations(service) };
-  return Object.fromEntries(
-    Object.entries(mergedAnnotations).flatMap(([key, value]) => {
-      const name = key.startsWith(`${stablePrefix}`) ? `${canaryPrefix}${key.slice(`${stablePrefix}`.length)}` : null;
-      return name === null || mergedAnnotations[name] !== undefined ? [] : [[name, value]];
-    }),
-  );
+  const canaryAnnotations: Record<string, string> = {};
+  for (const [key, value] of Object.entries(mergedAnnotations)) {
+    if (!key.startsWith(stablePrefix)) continue;
+    const canaryKey = `${canaryPrefix}${key.slice(stablePrefix.length)}`;
+    if (mergedAnnotations[canaryKey] === undefined) canaryAnnotations[canaryKey] = value;
+  }
+  return canaryAnnotations;
 };
 
 /**
@@ -141,11 +140,11 @@ const COPIED_ANNOTATIONS_KEY = `${ANNOTATION_PREFIX}carried`;
 const readCopiedAnnotationsRecord = (object: KubeObject): AlbAnnotations | null => {
   const record = parseAnnotationObject(object, COPIED_ANNOTATIONS_KEY);
   if (record === null) return null;
-  const entries = Object.entries(record).flatMap(([key, value]) => {
-    const text = asString(value);
-    return key.startsWith(ALB_ANNOTATION_PREFIX) && text !== null ? [[key, text]] : [];
-  });
-  return Object.fromEntries(entries);
+  const annotations: Record<string, string> = {};
+  for (const [key, value] of Object.entries(record)) {
+    if (key.startsWith(ALB_ANNOTATION_PREFIX) && typeof value === 'string') annotations[key] = value;
+  }
+  return annotations;
 };
 
 /** Returns the annotations that were copied to the Ingress and have not been edited since. */
@@ -163,15 +162,15 @@ export const collectAnnotationsForCanary = (
   ingress: KubeObject,
   service: KubeObject | null,
   serviceNames: ServiceNames,
-): AlbAnnotations => ({
-  ...listUnmodifiedCopiedAnnotations(ingress),
-  ...(service === null
-    ? {}
-    : {
-        ...findAuthAnnotationsToCopy(ingress, service, serviceNames),
-        ...buildControlPortAnnotations(ingress, service, serviceNames),
-      }),
-});
+): AlbAnnotations => {
+  const copiedAnnotations = listUnmodifiedCopiedAnnotations(ingress);
+  if (service === null) return copiedAnnotations;
+  return {
+    ...copiedAnnotations,
+    ...findAuthAnnotationsToCopy(ingress, service, serviceNames),
+    ...buildControlPortAnnotations(ingress, service, serviceNames),
+  };
+};
 
 /**
  * Builds the operations that add the canary's annotations together with its first backend, and that re-add any that
