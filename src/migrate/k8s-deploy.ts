@@ -13,7 +13,7 @@ import {
   type SourceObject,
 } from './read/field.ts';
 import { isSourceOfKind } from './read/sources.ts';
-import { buildImageInputRow, type MigrationContext, type SourceRelease } from './release.ts';
+import { buildImageInputRow, type MigrationContext, type SourceRelease, stripImageTagAndDigest } from './release.ts';
 import {
   applyFieldMappings,
   buildChangedRow,
@@ -28,7 +28,13 @@ import {
   markRowAsRemark,
   toActionsExpression,
 } from './row.ts';
-import { APPROVAL_STEP_NOTE, buildReplicaSplitRow, convertStepsToConfigRows, ONE_MINUTE_MS } from './steps.ts';
+import {
+  APPROVAL_STEP_NOTE,
+  buildReplicaSplitRow,
+  type ConvertedStep,
+  convertStepsToConfigRows,
+  ONE_MINUTE_MS,
+} from './steps.ts';
 
 // These inputs are defined in Azure/k8s-deploy 4fa6d56, action.yml.
 const INPUT_MAPPINGS: FieldMappings = [
@@ -99,33 +105,31 @@ const findDeploymentsInManifests = (deployStep: DeployStep, { sources }: Migrati
   );
 };
 
-const buildStepInputRow = (field: SourceField, name: string, value: string): ConversionRow => ({
-  ...(/\$\{\{(?!\s*(?:secrets|vars|github)\.)/.test(value)
-    ? buildManualStepRow(field, `\`${name}\` uses a value computed by your workflow. Copy the step that produces it.`)
-    : buildConvertedRow(field, `\`${name}\``)),
-  inputs: { [name]: value },
-});
-
-const getImageRepository = (image: string): string => image.replace(/@.*/, '').replace(/:[^:/]*$/, '');
+const buildStepInputRow = (field: SourceField, name: string, value: string): ConversionRow => {
+  const inputs = { [name]: value };
+  const isComputedByWorkflow = /\$\{\{(?!\s*(?:secrets|vars|github)\.)/.test(value);
+  if (!isComputedByWorkflow) return { ...buildConvertedRow(field, `\`${name}\``), inputs };
+  const text = `\`${name}\` uses a value computed by your workflow. Copy the step that produces it.`;
+  return { ...buildManualStepRow(field, text), inputs };
+};
 
 /** k8s-deploy sets each image on the containers that use the same image repository. */
 const convertImagesInput = (deployStep: DeployStep, deployment: SourceObject | null): readonly ConversionRow[] => {
-  const [field, images] = [
-    getSubfield(deployStep.step, 'with', 'images'),
-    readMultilineStepInput(deployStep, 'images'),
-  ];
+  const field = getSubfield(deployStep.step, 'with', 'images');
+  const images = readMultilineStepInput(deployStep, 'images');
   if (images.length === 0) return deployment === null ? [buildImageInputRow(field, null, '')] : [];
   const containers =
     deployment === null ? [] : listFieldItems(getSubfield(getSpecField(deployment), 'template', 'spec', 'containers'));
-  const containerImages = containers.flatMap((container) => {
-    const image = images.find(
-      (candidate) => getImageRepository(candidate) === getImageRepository(readFieldText(container, 'image')),
-    );
+  const containerImages: string[] = [];
+  for (const container of containers) {
+    const repository = stripImageTagAndDigest(readFieldText(container, 'image'));
+    const image = images.find((candidate) => stripImageTagAndDigest(candidate) === repository);
+    if (image === undefined) continue;
     const name = readFieldText(container, 'name').replace(/[^\w-]/g, '');
-    return image === undefined ? [] : [containers.length > 1 ? `${name}=${image}` : image];
-  });
+    containerImages.push(containers.length > 1 ? `${name}=${image}` : image);
+  }
   if (containerImages.length > 0) return [buildStepInputRow(field, 'image', containerImages.join('\n'))];
-  const unmatchedImage = images.find((image) => deployment === null || getImageRepository(image).includes('${{'));
+  const unmatchedImage = images.find((image) => deployment === null || stripImageTagAndDigest(image).includes('${{'));
   if (unmatchedImage === undefined)
     return [
       buildChangedRow(
@@ -144,37 +148,38 @@ const OTHER_OBJECTS_NOTE =
 
 const convertWorkloadInputs = (deployStep: DeployStep, deployment: SourceObject | null): readonly ConversionRow[] => {
   const field = getSubfield(deployStep.step, 'with', 'manifests');
+  const rows: ConversionRow[] = [];
+  if (deployment === null) {
+    const noDeploymentNote =
+      'No Deployment was found there. Create the variable `DEPLOYMENT` with its name. To release more than the image, pass its file as `manifest`.';
+    rows.push({
+      ...buildManualStepRow(field, `${noDeploymentNote} ${OTHER_OBJECTS_NOTE}`),
+      inputs: { deployment: toActionsExpression('vars.DEPLOYMENT') },
+    });
+  } else {
+    rows.push({
+      ...buildManualStepRow(field, OTHER_OBJECTS_NOTE, { deployment: deployment.name }),
+      inputs: { manifest: deployment.file ?? '' },
+    });
+  }
   const namespace =
     readDeployStepInput(deployStep, 'namespace') || (deployment?.namespace ?? '').replace(/.*\{.*/s, '');
-  const noDeploymentNote =
-    'No Deployment was found there. Create the variable `DEPLOYMENT` with its name. To release more than the image, pass its file as `manifest`.';
-  return [
-    deployment === null
-      ? {
-          ...buildManualStepRow(field, `${noDeploymentNote} ${OTHER_OBJECTS_NOTE}`),
-          inputs: { deployment: toActionsExpression('vars.DEPLOYMENT') },
-        }
-      : {
-          ...buildManualStepRow(field, OTHER_OBJECTS_NOTE, { deployment: deployment.name }),
-          inputs: { manifest: deployment.file ?? '' },
-        },
-    ...(namespace === ''
-      ? []
-      : [buildStepInputRow(getSubfield(deployStep.step, 'with', 'namespace'), 'namespace', namespace)]),
-    ...convertImagesInput(deployStep, deployment),
-  ];
+  if (namespace !== '') {
+    rows.push(buildStepInputRow(getSubfield(deployStep.step, 'with', 'namespace'), 'namespace', namespace));
+  }
+  rows.push(...convertImagesInput(deployStep, deployment));
+  return rows;
 };
 
 /** Returns the job and all jobs that it depends on through `needs`, directly or indirectly. */
 const listJobWithDependencies = (job: SourceField): readonly SourceField[] => {
   const names = new Set([getFieldKey(job)]);
   const getJobField = (name: string): SourceField => getSubfield(getRootField(job.source), 'jobs', name);
-  for (const name of names)
-    for (const dependency of [
-      getSubfield(getJobField(name), 'needs'),
-      ...listFieldItems(getSubfield(getJobField(name), 'needs')),
-    ])
-      names.add(readFieldText(dependency));
+  for (const name of names) {
+    // `needs` is either one job's name or a list of names.
+    const needs = getSubfield(getJobField(name), 'needs');
+    for (const dependency of [needs, ...listFieldItems(needs)]) names.add(readFieldText(dependency));
+  }
   return [...names].map(getJobField).filter(isFieldSet);
 };
 
@@ -192,37 +197,31 @@ const convertStrategyToSteps = (first: DeployStep, deploySteps: readonly DeployS
   const field = getSubfield(first.step, 'with', 'strategy');
   if (!['canary', 'blue-green'].includes(strategy)) return convertStepsToConfigRows(field, []);
   const forwardSteps = deploySteps.filter((deployStep) => getDeployStepAction(deployStep) !== 'reject');
-  const canarySteps = forwardSteps.flatMap((deployStep, index) => {
-    if (getDeployStepAction(deployStep) !== 'deploy') return [];
+  const canarySteps: ConvertedStep[] = [];
+  const rows: ConversionRow[] = [];
+  for (const [index, deployStep] of forwardSteps.entries()) {
+    if (getDeployStepAction(deployStep) !== 'deploy') continue;
+    const percentage = parseFiniteNumber(readDeployStepInput(deployStep, 'percentage'));
+    if (percentage) {
+      rows.push(...applyFieldMappings(deployStep.step, [['with.percentage', buildConvertedRow, 'The weights.']]));
+    } else {
+      rows.push(
+        buildChangedRow(
+          getSubfield(deployStep.step, 'with', 'percentage'),
+          'The percentage is not a literal number, so the first step uses 5%.',
+        ),
+      );
+    }
     const next = forwardSteps[index + 1];
     const gates =
       next === undefined ? [getSubfield(deployStep.step, 'uses')] : listEnvironmentsBetweenSteps(deployStep, next);
-    const percentage = parseFiniteNumber(readDeployStepInput(deployStep, 'percentage'));
-    const weight = percentage || 5;
-    const percentageRows = percentage
-      ? applyFieldMappings(deployStep.step, [['with.percentage', buildConvertedRow, 'The weights.']])
-      : [
-          buildChangedRow(
-            getSubfield(deployStep.step, 'with', 'percentage'),
-            'The percentage is not a literal number, so the first step uses 5%.',
-          ),
-        ];
-    return [
-      {
-        weight,
-        intervalMs: ONE_MINUTE_MS,
-        approval: gates.length > 0,
-        rows: [
-          ...percentageRows,
-          ...gates.map((gate) => buildChangedRow(gate, `Promotion is manual. ${APPROVAL_STEP_NOTE}`)),
-        ],
-      },
-    ];
-  });
-  const finalSteps =
-    strategy === 'blue-green' ? [{ weight: 100, intervalMs: 10 * ONE_MINUTE_MS, approval: false }] : [];
+    rows.push(...gates.map((gate) => buildChangedRow(gate, `Promotion is manual. ${APPROVAL_STEP_NOTE}`)));
+    canarySteps.push({ weight: percentage || 5, intervalMs: ONE_MINUTE_MS, approval: gates.length > 0 });
+  }
+
   const steps = canarySteps.filter(({ weight }, index) => weight < 100 && weight !== canarySteps[index + 1]?.weight);
-  return [...canarySteps.flatMap(({ rows }) => rows), ...convertStepsToConfigRows(field, [...steps, ...finalSteps])];
+  if (strategy === 'blue-green') steps.push({ weight: 100, intervalMs: 10 * ONE_MINUTE_MS, approval: false });
+  return [...rows, ...convertStepsToConfigRows(field, steps)];
 };
 
 const convertTrafficSplitMethod = (deployStep: DeployStep): readonly ConversionRow[] => {
@@ -242,43 +241,47 @@ const convertTrafficSplitMethod = (deployStep: DeployStep): readonly ConversionR
   ];
 };
 
-const convertDeploySteps = (
+/** In k8s-deploy's `timeout`, a number without a unit means minutes. */
+const convertTimeoutInput = (timeout: SourceField): readonly ConversionRow[] => {
+  const text = readFieldText(timeout);
+  if (parseFiniteNumber(text) === null) return mapDurationToConfig(timeout, 'ready-timeout');
+  return [mapFieldToConfig(timeout, { 'ready-timeout': `${text}m` })];
+};
+
+const convertDeployStep = (deployStep: DeployStep, deployment: SourceObject | null): readonly ConversionRow[] => {
+  if (getDeployStepAction(deployStep) !== 'deploy')
+    return [
+      buildChangedRow(
+        deployStep.step,
+        'Remove this step. The action promotes or rolls back automatically. Add the tests that gated it to `checks`.',
+      ),
+    ];
+  const inputs = getSubfield(deployStep.step, 'with');
+  return [
+    ...convertWorkloadInputs(deployStep, deployment),
+    ...convertTrafficSplitMethod(deployStep),
+    ...convertTimeoutInput(getSubfield(inputs, 'timeout')),
+    ...applyFieldMappings(inputs, INPUT_MAPPINGS),
+    ...applyFieldMappings(deployStep.step, [
+      ['uses name id', buildConvertedRow, 'The new step.'],
+      ['if env continue-on-error timeout-minutes', buildManualStepRow, 'Copy this to the new step.'],
+    ]),
+  ];
+};
+
+const convertDeployStepsOfRelease = (
   first: DeployStep,
   deploySteps: readonly DeployStep[],
   deployment: SourceObject | null,
 ): readonly ConversionRow[] => {
-  const rows = deploySteps.flatMap((deployStep) => {
-    const inputs = getSubfield(deployStep.step, 'with');
-    if (getDeployStepAction(deployStep) !== 'deploy')
-      return [
-        buildChangedRow(
-          deployStep.step,
-          'Remove this step. The action promotes or rolls back automatically. Add the tests that gated it to `checks`.',
-        ),
-      ];
-    const timeout = getSubfield(inputs, 'timeout');
-    return [
-      ...convertWorkloadInputs(deployStep, deployment),
-      ...convertTrafficSplitMethod(deployStep),
-      // In k8s-deploy's `timeout`, a number without a unit means minutes.
-      ...(parseFiniteNumber(readFieldText(timeout)) === null
-        ? mapDurationToConfig(timeout, 'ready-timeout')
-        : [mapFieldToConfig(timeout, { 'ready-timeout': `${readFieldText(timeout)}m` })]),
-      ...applyFieldMappings(inputs, INPUT_MAPPINGS),
-      ...applyFieldMappings(deployStep.step, [
-        ['uses name id', buildConvertedRow, 'The new step.'],
-        ['if env continue-on-error timeout-minutes', buildManualStepRow, 'Copy this to the new step.'],
-      ]),
-    ];
-  });
   const workflowNote =
     "This workflow's triggers, environment, build and login steps are not copied. Consider replacing this step in place with the new one. After a login step, it does not need `kubeconfig`.";
-  const allRows = [
-    ...rows,
+  const rows = [
+    ...deploySteps.flatMap((deployStep) => convertDeployStep(deployStep, deployment)),
     ...convertStrategyToSteps(first, deploySteps),
     markRowAsRemark(buildManualStepRow(first.step, workflowNote)),
   ];
-  return [...allRows, ...deploySteps.flatMap(({ step }) => buildUnrecognisedFieldRows(step, allRows))];
+  return [...rows, ...deploySteps.flatMap(({ step }) => buildUnrecognisedFieldRows(step, rows))];
 };
 
 /** A k8s-deploy step belongs to an earlier release if it promotes or rejects that release, or raises its percentage. */
@@ -320,7 +323,7 @@ export const convertK8sDeployWorkflow = (source: SourceObject, context: Migratio
     return (deployments.length === 0 ? [null] : deployments).map((deployment) => ({
       tool: 'k8s-deploy' as const,
       field: first.step,
-      rows: convertDeploySteps(first, group, deployment),
+      rows: convertDeployStepsOfRelease(first, group, deployment),
     }));
   });
 };

@@ -46,76 +46,91 @@ const STRATEGY_FIELD_MAPPINGS: FieldMappings = [
   ['patchPodTemplateMetadata', buildUnsupportedRow, 'Role-specific pod labels and annotations are not supported.'],
 ];
 
+const convertKruiseRouteName = (field: SourceField, kind: string): readonly ConversionRow[] => {
+  const name = readFieldText(field);
+  return name === '' ? [] : [mapFieldToConfig(field, { route: [`${kind}/${name}`] })];
+};
+
+const convertCustomNetworkRef = (networkRef: SourceField): readonly ConversionRow[] => {
+  const kind = readFieldText(networkRef, 'kind');
+  if (kind === 'DestinationRule') return [buildConvertedRow(networkRef, 'Copied for the canary.')];
+  return [
+    ...convertKruiseRouteName(getSubfield(networkRef, 'name'), kind.toLowerCase()),
+    ...applyFieldMappings(networkRef, [['apiVersion kind', buildConvertedRow, '`route`']]),
+  ];
+};
+
 const convertKruiseTrafficRouting = (routing: SourceField): readonly ConversionRow[] => {
-  const convertRouteName = (field: SourceField, kind: string): readonly ConversionRow[] =>
-    readFieldText(field) === '' ? [] : [mapFieldToConfig(field, { route: [`${kind}/${readFieldText(field)}`] })];
-  const [ingress, gateway] = [getSubfield(routing, 'ingress'), getSubfield(routing, 'gateway', 'httpRouteName')];
+  const ingress = getSubfield(routing, 'ingress');
   return [
     mapFieldToConfig(getSubfield(routing, 'service'), { service: readFieldText(routing, 'service') }),
-    ...convertRouteName(getSubfield(ingress, 'name'), readFieldText(ingress, 'classType') || 'nginx'),
+    ...convertKruiseRouteName(getSubfield(ingress, 'name'), readFieldText(ingress, 'classType') || 'nginx'),
     ...applyFieldMappings(ingress, [['classType', buildConvertedRow, '`route`']]),
-    ...convertRouteName(gateway, 'httproute'),
-    ...listFieldItems(getSubfield(routing, 'customNetworkRefs')).flatMap((networkRef) =>
-      readFieldText(networkRef, 'kind') === 'DestinationRule'
-        ? [buildConvertedRow(networkRef, 'Copied for the canary.')]
-        : [
-            ...convertRouteName(getSubfield(networkRef, 'name'), readFieldText(networkRef, 'kind').toLowerCase()),
-            ...applyFieldMappings(networkRef, [['apiVersion kind', buildConvertedRow, '`route`']]),
-          ],
-    ),
+    ...convertKruiseRouteName(getSubfield(routing, 'gateway', 'httpRouteName'), 'httproute'),
+    ...listFieldItems(getSubfield(routing, 'customNetworkRefs')).flatMap(convertCustomNetworkRef),
     ...applyFieldMappings(routing, [
       ['gracePeriodSeconds', buildChangedRow, 'Each weight is verified as far as the router allows.'],
     ]),
   ];
 };
 
-const convertKruiseMatch = (condition: SourceField, isFirst: boolean): ConversionRow => {
+/** Converts a condition to a value for `match`. Returns null unless it consists of one exact header. */
+const convertKruiseMatchToCohort = (condition: SourceField): string | null => {
   const [header, ...otherHeaders] = listFieldItems(getSubfield(condition, 'headers'));
-  const isSingleHeader =
-    isFirst && header !== undefined && otherHeaders.length === 0 && listChildFields(condition).length === 1;
-  const match =
-    isSingleHeader && ['', 'Exact'].includes(readFieldText(header, 'type'))
-      ? formatCohortIfValid('header', readFieldText(header, 'name'), readFieldText(header, 'value'))
-      : null;
-  return match === null
-    ? buildManualStepRow(
-        condition,
-        `Not converted. ${SINGLE_COHORT_NOTE} Matched users get the canary in the first step.`,
-      )
-    : mapFieldToConfig(condition, { match });
+  if (header === undefined || otherHeaders.length > 0 || listChildFields(condition).length !== 1) return null;
+  if (!['', 'Exact'].includes(readFieldText(header, 'type'))) return null;
+  return formatCohortIfValid('header', readFieldText(header, 'name'), readFieldText(header, 'value'));
+};
+
+const convertKruiseMatch = (condition: SourceField, isFirstOfSeveralSteps: boolean): ConversionRow => {
+  const match = isFirstOfSeveralSteps ? convertKruiseMatchToCohort(condition) : null;
+  if (match !== null) return mapFieldToConfig(condition, { match });
+  return buildManualStepRow(
+    condition,
+    `Not converted. ${SINGLE_COHORT_NOTE} Matched users get the canary in the first step.`,
+  );
+};
+
+/** Reads a step's traffic weight, or else its percentage of replicas. Returns null if that is missing or 0. */
+const readKruiseStepWeight = (step: SourceField): number | null => {
+  const replicasPercentage = /^\d+%$/.exec(readFieldText(step, 'replicas'))?.[0] ?? '';
+  const text = readFieldText(step, 'traffic') || readFieldText(step, 'weight') || replicasPercentage;
+  return parseFiniteNumber(text.replace(/%$/, '')) || null;
 };
 
 const convertKruiseSteps = (stepsField: SourceField, splitsByReplicas: boolean): readonly ConversionRow[] => {
+  const sourceSteps = listFieldItems(stepsField);
   const steps: ConvertedStep[] = [];
-  const rows = listFieldItems(stepsField).flatMap((step, index, allSteps) => {
-    const matches = listFieldItems(getSubfield(step, 'matches')).map((condition) =>
-      convertKruiseMatch(condition, index === 0 && allSteps.length > 1),
+  const rows: ConversionRow[] = [];
+  for (const [index, step] of sourceSteps.entries()) {
+    const matchRows = listFieldItems(getSubfield(step, 'matches')).map((condition) =>
+      convertKruiseMatch(condition, index === 0 && sourceSteps.length > 1),
     );
-    const weightText =
-      readFieldText(step, 'traffic') ||
-      readFieldText(step, 'weight') ||
-      (/^\d+%$/.exec(readFieldText(step, 'replicas'))?.[0] ?? '');
-    const weight = matches.some(({ fate }) => fate === 'carried')
-      ? 0
-      : parseFiniteNumber(weightText.replace(/%$/, '')) || null;
-    if (weight === null || weight === steps.at(-1)?.weight)
-      return [buildUnsupportedRow(step, 'Not converted, because it sets no new weight.')];
+    const hasCohort = matchRows.some(({ fate }) => fate === 'carried');
+    const weight = hasCohort ? 0 : readKruiseStepWeight(step);
+    if (weight === null || weight === steps.at(-1)?.weight) {
+      rows.push(buildUnsupportedRow(step, 'Not converted, because it sets no new weight.'));
+      continue;
+    }
     const weightProblem = findStepWeightProblem(weight, steps, splitsByReplicas);
-    if (weightProblem !== null) return [buildUnsupportedRow(step, weightProblem)];
+    if (weightProblem !== null) {
+      rows.push(buildUnsupportedRow(step, weightProblem));
+      continue;
+    }
+
     const duration = readFieldDuration(step, 'pause', 'duration');
     steps.push({ weight, intervalMs: duration ?? 0, approval: duration === null });
-    return [
-      ...matches,
-      duration === null
-        ? buildChangedRow(getSubfield(step, 'pause'), APPROVAL_STEP_NOTE)
-        : buildConvertedRow(getSubfield(step, 'pause', 'duration'), '`interval`'),
+    rows.push(...matchRows);
+    if (duration === null) rows.push(buildChangedRow(getSubfield(step, 'pause'), APPROVAL_STEP_NOTE));
+    else rows.push(buildConvertedRow(getSubfield(step, 'pause', 'duration'), '`interval`'));
+    rows.push(
       ...applyFieldMappings(step, [
         ['traffic weight', buildConvertedRow, 'The weights.'],
         ['replicas', buildChangedRow, 'The canary is scaled to match its weight.'],
         ['requestHeaderModifier', buildUnsupportedRow, 'Request headers cannot be modified for the canary.'],
       ]),
-    ];
-  });
+    );
+  }
   return [...rows, ...convertStepsToConfigRows(stepsField, steps)];
 };
 
@@ -124,22 +139,21 @@ const convertKruiseSpec = (spec: SourceField, context: MigrationContext): readon
   if (reference === undefined) return [buildIncompleteObjectRow(spec, '`workloadRef`')];
   const unsupportedRow = checkWorkloadKindSupported(reference);
   if (unsupportedRow !== null) return [unsupportedRow];
-  const strategy =
-    [getSubfield(spec, 'strategy', 'blueGreen')].find(isFieldSet) ?? getSubfield(spec, 'strategy', 'canary');
+  const blueGreen = getSubfield(spec, 'strategy', 'blueGreen');
+  const strategy = isFieldSet(blueGreen) ? blueGreen : getSubfield(spec, 'strategy', 'canary');
   const routings = getSubfield(strategy, 'trafficRoutings');
   const splitsByReplicas = listFieldItems(routings).length === 0;
-  return [
-    ...convertDeploymentReference(reference, context),
-    convertSourceNamespace(spec.source),
-    ...(splitsByReplicas
-      ? [buildReplicaSplitRow(routings)]
-      : listFieldItems(routings).flatMap(convertKruiseTrafficRouting)),
+  const rows = [...convertDeploymentReference(reference, context), convertSourceNamespace(spec.source)];
+  if (splitsByReplicas) rows.push(buildReplicaSplitRow(routings));
+  else rows.push(...listFieldItems(routings).flatMap(convertKruiseTrafficRouting));
+  rows.push(
     ...convertKruiseSteps(getSubfield(strategy, 'steps'), splitsByReplicas),
     ...applyFieldMappings(strategy, STRATEGY_FIELD_MAPPINGS),
     ...applyFieldMappings(spec, [
       ['disabled strategy.paused', buildChangedRow, 'Disable the workflow, or send `command: pause`.'],
     ]),
-  ];
+  );
+  return rows;
 };
 
 export const convertKruiseRollout = (source: SourceObject, context: MigrationContext): SourceRelease => ({

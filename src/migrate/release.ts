@@ -4,6 +4,7 @@ import {
   getRootField,
   getSpecField,
   getSubfield,
+  isFieldSet,
   listChildFields,
   listFieldItems,
   readFieldText,
@@ -17,6 +18,7 @@ import {
   buildManualStepRow,
   buildUnsupportedRow,
   type ConversionRow,
+  mapDurationToConfig,
   mapFieldToConfig,
   markRowAsRemark,
   toActionsExpression,
@@ -41,13 +43,11 @@ export interface SourceRelease {
 }
 
 /** Returns a report row for an unsupported workload kind, or null if the reference is to a Deployment. */
-export const checkWorkloadKindSupported = (reference: SourceField): ConversionRow | null =>
-  ['', 'Deployment'].includes(readFieldText(reference, 'kind'))
-    ? null
-    : buildUnsupportedRow(
-        reference,
-        `Only Deployments and Knative Services are supported, not \`${readFieldText(reference, 'kind')}\`.`,
-      );
+export const checkWorkloadKindSupported = (reference: SourceField): ConversionRow | null => {
+  const kind = readFieldText(reference, 'kind');
+  if (kind === '' || kind === 'Deployment') return null;
+  return buildUnsupportedRow(reference, `Only Deployments and Knative Services are supported, not \`${kind}\`.`);
+};
 
 export const buildIncompleteObjectRow = (field: SourceField, missingField: string): ConversionRow =>
   buildManualStepRow(
@@ -57,16 +57,15 @@ export const buildIncompleteObjectRow = (field: SourceField, missingField: strin
 
 const IMAGE_REPOSITORY_PATTERN = /^[a-z0-9][\w.:/-]*$/;
 
+/** Removes the tag and the digest from an image reference. */
+export const stripImageTagAndDigest = (image: string): string => image.replace(/@.*/, '').replace(/:[^:/]*$/, '');
+
 /** Builds the `image` input from the pod template's image repository, tagged with the commit SHA. */
 export const buildImageInputRow = (field: SourceField, template: SourceField | null, name: string): ConversionRow => {
   const containers = template === null ? [] : listFieldItems(getSubfield(template, 'spec', 'containers'));
   const mainContainer = containers.find((candidate) => readFieldText(candidate, 'name') === name) ?? containers[0];
   const sourceRepository =
-    mainContainer === undefined
-      ? ''
-      : readFieldText(mainContainer, 'image')
-          .replace(/@.*/, '')
-          .replace(/:[^:/]*$/, '');
+    mainContainer === undefined ? '' : stripImageTagAndDigest(readFieldText(mainContainer, 'image'));
   const containerName =
     mainContainer !== undefined && containers.length > 1 ? readFieldText(mainContainer, 'name') : '';
   const isKnown = IMAGE_REPOSITORY_PATTERN.test(sourceRepository);
@@ -103,12 +102,19 @@ export const convertSourceNamespace = (source: SourceObject): ConversionRow => {
   const field = getSubfield(getRootField(source), 'metadata', 'namespace');
   const { namespace } = source;
   // A namespace with a brace is not copied, because the workflow could evaluate it as an expression.
-  return namespace === null || namespace.includes('{')
-    ? buildManualStepRow(
-        field,
-        'The object has no namespace. Add `namespace` to the workflow, unless the kubeconfig context already sets it.',
-      )
-    : { ...buildConvertedRow(field, '`namespace`'), inputs: { namespace } };
+  if (namespace === null || namespace.includes('{'))
+    return buildManualStepRow(
+      field,
+      'The object has no namespace. Add `namespace` to the workflow, unless the kubeconfig context already sets it.',
+    );
+  return { ...buildConvertedRow(field, '`namespace`'), inputs: { namespace } };
+};
+
+/** Converts `progressDeadlineSeconds` to `ready-timeout`. Flagger and Argo Rollouts both default to 10 minutes. */
+export const convertProgressDeadline = (spec: SourceField): readonly ConversionRow[] => {
+  const deadline = getSubfield(spec, 'progressDeadlineSeconds');
+  if (!isFieldSet(deadline)) return [mapFieldToConfig(deadline, { 'ready-timeout': '10m' })];
+  return mapDurationToConfig(deadline, 'ready-timeout');
 };
 
 export const buildMissingReferenceRow = (field: SourceField, kind: string, name: string): ConversionRow =>

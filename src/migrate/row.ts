@@ -98,12 +98,12 @@ export const buildUnrecognisedFieldRows = (
     (row) => row.field.source === field.source && hasPathPrefix(row.field.path, field.path),
   );
   const children = listChildFields(field);
-  return children.length > 0 && (nestedRows.length > 0 || children.every(isFieldEmpty))
-    ? children.flatMap((child) => buildUnrecognisedFieldRows(child, nestedRows))
-    : [
-        buildManualStepRow(
-          field,
-          'Not converted, because this field or its value is not recognised here. Check its spelling and indentation.',
-        ),
-      ];
+  if (children.length > 0 && (nestedRows.length > 0 || children.every(isFieldEmpty)))
+    return children.flatMap((child) => buildUnrecognisedFieldRows(child, nestedRows));
+  return [
+    buildManualStepRow(
+      field,
+      'Not converted, because this field or its value is not recognised here. Check its spelling and indentation.',
+    ),
+  ];
 };

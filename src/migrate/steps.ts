@@ -49,17 +49,17 @@ const buildStepsConfig = (steps: readonly ConvertedStep[]): ConfigValues => {
     ...(approval ? { approval } : {}),
   }));
   const interval = stepConfigs[0]?.interval ?? '';
-  return stepConfigs.every((step) => step.interval === interval && !('approval' in step))
-    ? { weights: stepConfigs.map(({ weight }) => weight).join(', '), interval }
-    : { steps: stepConfigs };
+  const needsStepList =
+    steps.some(({ approval }) => approval) || stepConfigs.some((step) => step.interval !== interval);
+  if (needsStepList) return { steps: stepConfigs };
+  return { weights: stepConfigs.map(({ weight }) => weight).join(', '), interval };
 };
 
 /** Raises `timeout` and adds a manual step if the steps take too long for the default. */
 export const buildLongTimeoutRows = (field: SourceField, totalMs: Ms): readonly ConversionRow[] => {
+  if (totalMs <= MAX_STEPS_DURATION_MS) return [];
   const note = `The steps take \`${formatDurationInput(totalMs)}\` and occupy a runner throughout, but GitHub-hosted jobs stop after 6h. Shorten the steps, use a self-hosted runner with \`timeout-minutes\`, or keep the controller.`;
-  return totalMs > MAX_STEPS_DURATION_MS
-    ? [markRowAsRemark(buildManualStepRow(field, note, { timeout: formatDurationInput(totalMs + HOUR_MS) }))]
-    : [];
+  return [markRowAsRemark(buildManualStepRow(field, note, { timeout: formatDurationInput(totalMs + HOUR_MS) }))];
 };
 
 /**
@@ -112,7 +112,8 @@ export const buildSelectorSwitchRows = (
   afterMs: Ms,
   isGated: boolean,
 ): readonly ConversionRow[] => {
-  const [interval, keepStable] = [formatDurationInput(beforeMs), formatDurationInput(afterMs)];
+  const interval = formatDurationInput(beforeMs);
+  const keepStable = formatDurationInput(afterMs);
   const steps = isGated
     ? {
         steps: [
@@ -134,9 +135,9 @@ export const findStepWeightProblem = (
   splitsByReplicas: boolean,
 ): string | null => {
   if (weight < (earlierSteps.at(-1)?.weight ?? 0)) return 'Not converted, because weights can only increase.';
-  return splitsByReplicas && weight >= 100
-    ? 'With replica-based splitting, the canary never gets all traffic. Stable is updated instead.'
-    : null;
+  if (splitsByReplicas && weight >= 100)
+    return 'With replica-based splitting, the canary never gets all traffic. Stable is updated instead.';
+  return null;
 };
 
 /**
@@ -153,13 +154,15 @@ export const formatCohortIfValid = (kind: 'header' | 'cookie', name: string, val
  * than one value.
  */
 export const convertHeaderMatchToCohort = (header: string, matcher: SourceField, isNginx = false): string | null => {
-  const [exact, regex] = [readFieldText(matcher, 'exact'), readFieldText(matcher, 'regex')];
+  const exact = readFieldText(matcher, 'exact');
+  const regex = readFieldText(matcher, 'regex');
   if (header.toLowerCase() !== 'cookie')
     return formatCohortIfValid('header', header, exact || regex.replace(/^\^(.*)\$$/, '$1'));
   // For ingress-nginx, `exact` is the cookie's name (flagger 1.44.0, pkg/router/ingress.go). For other routers it is
   // the whole Cookie header.
-  const [, name = isNginx ? exact : '', value = 'always'] = SINGLE_COOKIE_PATTERN.exec(exact || regex) ?? [];
-  return formatCohortIfValid('cookie', name, value);
+  const [, name, value = ''] = SINGLE_COOKIE_PATTERN.exec(exact || regex) ?? [];
+  if (name !== undefined) return formatCohortIfValid('cookie', name, value);
+  return isNginx ? formatCohortIfValid('cookie', exact, 'always') : null;
 };
 
 export const SINGLE_COHORT_NOTE =

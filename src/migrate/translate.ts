@@ -99,9 +99,9 @@ const planCutover = (
     ...context,
     sources: context.sources.filter(({ namespace }) => namespace === source.namespace),
   };
-  return isSourceOfKind(source, FLAGGER_CANARY_KIND)
-    ? planFlaggerCutover(source, namespaceContext, detectFlaggerMeshProvider(getSpecField(source), context.sources))
-    : planArgoCutover(source, namespaceContext);
+  if (isSourceOfKind(source, ARGO_ROLLOUT_KIND)) return planArgoCutover(source, namespaceContext);
+  const provider = detectFlaggerMeshProvider(getSpecField(source), context.sources);
+  return planFlaggerCutover(source, namespaceContext, provider);
 };
 
 const explainUnusedSource = (source: SourceObject): string | null => {
@@ -118,12 +118,16 @@ const listUnusedSources = (
   releases: readonly SourceRelease[],
 ): readonly SkippedSource[] => {
   const usedSources = new Set(releases.flatMap(({ rows }) => rows.map(({ field }) => field.source)));
-  return sources.flatMap((source) => {
+  const unusedSources: SkippedSource[] = [];
+  for (const source of sources) {
     const why = usedSources.has(source) ? null : explainUnusedSource(source);
-    return why === null
-      ? []
-      : [{ place: formatFieldLocation(getRootField(source)), why: `\`${formatSourceTitle(source)}\` ${why}` }];
-  });
+    if (why === null) continue;
+    unusedSources.push({
+      place: formatFieldLocation(getRootField(source)),
+      why: `\`${formatSourceTitle(source)}\` ${why}`,
+    });
+  }
+  return unusedSources;
 };
 
 const getReleaseName = ({ rows, field }: SourceRelease): string =>
@@ -170,11 +174,7 @@ export const convertAllReleases = (migrationSources: MigrationSources, request: 
       leaving: planCutover(release.field.source, context, migrationSources),
     };
   });
-  return {
-    migrations,
-    skipped: [
-      ...migrationSources.skipped,
-      ...(request.deployment === null ? listUnusedSources(migrationSources.sources, releases) : []),
-    ],
-  };
+  const skipped = [...migrationSources.skipped];
+  if (request.deployment === null) skipped.push(...listUnusedSources(migrationSources.sources, releases));
+  return { migrations, skipped };
 };

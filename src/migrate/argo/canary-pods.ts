@@ -47,25 +47,21 @@ const convertCanaryScaleSettings = (canary: SourceField): readonly ConversionRow
     ['pause', 'analysis', 'experiment'].some((key) => isFieldSet(getSubfield(step, key))),
   );
   const isFixed = new Set(counts).size === 1 && counts.length === scales.length && !hasEarlierHold;
-  const replicas = isFixed
-    ? (counts[0] ?? 0)
-    : Math.max(counts.length === 0 ? 0 : Math.min(...counts), readFieldNumber(minPods) ?? 0);
+  const smallestCount = counts.length === 0 ? 0 : Math.min(...counts);
+  const replicas = isFixed ? smallestCount : Math.max(smallestCount, readFieldNumber(minPods) ?? 0);
   const key = isFixed ? 'canary-replicas' : 'min-canary-replicas';
   const config = replicas > 0 ? { [key]: replicas } : {};
   const convertScaleStep = (scale: SourceField): ConversionRow => {
-    if (computeCanaryScaleReplicas(scale) === null)
-      return (isFieldSet(getSubfield(scale, 'matchTrafficWeight')) ? buildConvertedRow : buildUnsupportedRow)(
-        scale,
-        SCALED_BY_WEIGHT_NOTE,
-      );
-    return isFixed && isFieldSet(getSubfield(scale, 'replicas'))
-      ? mapFieldToConfig(scale, config)
-      : buildChangedRow(scale, `Converted to \`${key}: ${replicas}\`, which applies to every step.`, config);
+    if (computeCanaryScaleReplicas(scale) === null) {
+      if (isFieldSet(getSubfield(scale, 'matchTrafficWeight'))) return buildConvertedRow(scale, SCALED_BY_WEIGHT_NOTE);
+      return buildUnsupportedRow(scale, SCALED_BY_WEIGHT_NOTE);
+    }
+    if (isFixed && isFieldSet(getSubfield(scale, 'replicas'))) return mapFieldToConfig(scale, config);
+    return buildChangedRow(scale, `Converted to \`${key}: ${replicas}\`, which applies to every step.`, config);
   };
-  return [
-    ...scales.map(convertScaleStep),
-    ...(readFieldNumber(minPods) === null ? [] : [buildConvertedRow(minPods, `\`${key}\``, config)]),
-  ];
+  const rows = scales.map(convertScaleStep);
+  if (readFieldNumber(minPods) !== null) rows.push(buildConvertedRow(minPods, `\`${key}\``, config));
+  return rows;
 };
 
 /** A shorter `abortScaleDownDelaySeconds` only gives proxies time to update, which `drain` already does. */
@@ -91,11 +87,8 @@ const convertAbortScaleDownDelay = (delay: SourceField): readonly ConversionRow[
 const convertPreviewReplicaCount = (count: SourceField): readonly ConversionRow[] => {
   const replicas = readFieldNumber(count);
   if (replicas === null) return [];
-  return [
-    replicas > 0
-      ? mapFieldToConfig(count, { 'canary-replicas': replicas })
-      : buildUnsupportedRow(count, 'At least one pod runs before the switch.'),
-  ];
+  if (replicas <= 0) return [buildUnsupportedRow(count, 'At least one pod runs before the switch.')];
+  return [mapFieldToConfig(count, { 'canary-replicas': replicas })];
 };
 
 export const convertArgoCanaryPodSettings = (strategy: SourceField): readonly ConversionRow[] => {

@@ -52,10 +52,10 @@ const computeThresholdEpsilon = (threshold: number): number =>
  * that value.
  */
 const convertComparisonToLimits = (operator: string, threshold: number): ThresholdRange | null => {
-  const adjustThreshold = (direction: number): number =>
-    operator.length === 1
-      ? Number((threshold + direction * computeThresholdEpsilon(threshold)).toPrecision(15))
-      : threshold;
+  const adjustThreshold = (direction: number): number => {
+    if (operator.endsWith('=')) return threshold;
+    return Number((threshold + direction * computeThresholdEpsilon(threshold)).toPrecision(15));
+  };
   if (operator.startsWith('<')) return { max: adjustThreshold(-1) };
   if (operator.startsWith('>')) return { min: adjustThreshold(1) };
   return operator === '==' ? { min: threshold, max: threshold } : null;
@@ -67,7 +67,8 @@ const convertComparisonToLimits = (operator: string, threshold: number): Thresho
  */
 const parseSeriesQuantifier = (condition: string, isFailureCondition: boolean): Pick<MetricCondition, 'series'> => {
   const [, quantifier] = /^\s*(all|any)\s*\(/.exec(condition) ?? [];
-  return quantifier === undefined ? {} : { series: (quantifier === 'all') === isFailureCondition ? 'any' : 'all' };
+  if (quantifier === undefined) return {};
+  return { series: (quantifier === 'all') === isFailureCondition ? 'any' : 'all' };
 };
 
 /** Parses a success or failure condition into the range in which a measurement succeeds. */

@@ -8,10 +8,10 @@ import {
   buildSkippedMetricRow,
   convertPrometheusAddress,
   convertPrometheusMetric,
+  convertSkipTlsVerification,
   type MetricConversion,
   type MetricConversionContext,
   type ThresholdMetric,
-  TLS_VERIFICATION_NOTE,
   toRunnerReachableUrl,
   validateConvertedMetric,
   withFallbackPreset,
@@ -125,12 +125,20 @@ const isSimpleRegex = (pattern: string): boolean => /^[\w .^$|-]*$/.test(pattern
 const matchesMetricNamePattern = (pattern: string, name: string): boolean =>
   isSimpleRegex(pattern) &&
   pattern.split('|').some((alternative) => {
-    const end = alternative.split('.*').reduce((from, piece) => {
-      const search = Object.assign(new RegExp(piece, 'g'), { lastIndex: from });
-      return search.test(name) ? search.lastIndex : Number.POSITIVE_INFINITY;
-    }, 0);
-    return end <= name.length;
+    // The pieces between the wildcards must occur in the name in order.
+    let position = 0;
+    for (const piece of alternative.split('.*')) {
+      const pieceRegex = new RegExp(piece, 'g');
+      pieceRegex.lastIndex = position;
+      if (!pieceRegex.test(name)) return false;
+      position = pieceRegex.lastIndex;
+    }
+    return true;
   });
+
+/** Older versions of Argo Rollouts have a single `templateName` directly in the analysis. */
+const listTemplateReferences = (holder: SourceField): readonly SourceField[] =>
+  isFieldSet(getSubfield(holder, 'templateName')) ? [holder] : listFieldItems(getSubfield(holder, 'templates'));
 
 /** Collects the metrics of all AnalysisTemplates that an analysis refers to, including nested templates. */
 const collectAnalysisMetrics = (
@@ -140,24 +148,19 @@ const collectAnalysisMetrics = (
   const holders = [analysis];
   const rows: ConversionRow[] = [];
   for (const holder of holders) {
-    // Older versions of Argo Rollouts have a single `templateName` directly in the analysis.
-    for (const reference of isFieldSet(getSubfield(holder, 'templateName'))
-      ? [holder]
-      : listFieldItems(getSubfield(holder, 'templates'))) {
-      const [kind, name] = [
-        isFieldTrue(reference, 'clusterScope') ? CLUSTER_ANALYSIS_TEMPLATE_KIND : ANALYSIS_TEMPLATE_KIND,
-        readFieldText(reference, 'templateName'),
-      ];
-      const template = findReferencedSource(
-        sources,
-        analysis.source,
-        kind,
-        name,
-        kind === CLUSTER_ANALYSIS_TEMPLATE_KIND ? null : undefined,
-      );
-      if (template === null) rows.push(buildMissingReferenceRow(reference, kind.kind, name));
-      else rows.push(...applyFieldMappings(reference, [['templateName clusterScope', buildConvertedRow, '`metrics`']]));
-      if (template !== null && !holders.some(({ source }) => source === template)) holders.push(getSpecField(template));
+    for (const reference of listTemplateReferences(holder)) {
+      const isClusterScoped = isFieldTrue(reference, 'clusterScope');
+      const kind = isClusterScoped ? CLUSTER_ANALYSIS_TEMPLATE_KIND : ANALYSIS_TEMPLATE_KIND;
+      const namespace = isClusterScoped ? null : analysis.source.namespace;
+      const name = readFieldText(reference, 'templateName');
+      const template = findReferencedSource(sources, analysis.source, kind, name, namespace);
+      if (template === null) {
+        rows.push(buildMissingReferenceRow(reference, kind.kind, name));
+        continue;
+      }
+      rows.push(...applyFieldMappings(reference, [['templateName clusterScope', buildConvertedRow, '`metrics`']]));
+      // The outer loop also visits the added template, because it may refer to further templates.
+      if (!holders.some(({ source }) => source === template)) holders.push(getSpecField(template));
     }
   }
   const fill = createArgumentSubstituter(holders, analysis.source);
@@ -234,14 +237,16 @@ const convertWebMetricUrl = (sourceUrl: string, { services, byPods }: CanaryIden
   const [, service = '', port = '80', path = '/'] = SERVICE_URL_PATTERN.exec(sourceUrl) ?? [];
   if (services.includes(service)) return `service://{{namespace}}/{{service}}:${port}${path}`;
   const [base = '', ...search] = sourceUrl.split(/[?&]/);
-  const parameters = search.map((parameter) => {
+  const placeholder = byPods ? '{{deployment}}' : '{{service}}';
+  const parameters: string[] = [];
+  for (const parameter of search) {
     const [, key, value = ''] = /^([\w-]+)=(.*)$/.exec(parameter) ?? [];
-    return services.includes(value) ? `${key}={{${byPods ? 'deployment' : 'service'}}}` : null;
-  });
+    if (!services.includes(value)) return null;
+    parameters.push(`${key}=${placeholder}`);
+  }
   const address = base.includes('HASH_OF') ? null : toRunnerReachableUrl(base);
-  return address === null || parameters.includes(null)
-    ? null
-    : [address, parameters.join('&')].filter(Boolean).join('?');
+  if (address === null || parameters.length === 0) return address;
+  return `${address}?${parameters.join('&')}`;
 };
 
 const convertWebMetricThresholds = (
@@ -252,9 +257,9 @@ const convertWebMetricThresholds = (
   if (condition.ok) return ok({ query: `${root}${condition.value.path}`, ...condition.value.limits });
   const [, path, expectedText] =
     EQUALITY_CONDITION_PATTERN.exec(readMetricSetting(argoMetric, 'successCondition')) ?? [];
-  return path === undefined
-    ? condition
-    : ok({ query: `${root}${path}${expectedText === undefined ? '' : ` == "${expectedText}"`}`, min: 1 });
+  if (path === undefined) return condition;
+  const comparison = expectedText === undefined ? '' : ` == "${expectedText}"`;
+  return ok({ query: `${root}${path}${comparison}`, min: 1 });
 };
 
 /**
@@ -264,7 +269,6 @@ const convertWebMetricThresholds = (
 const convertArgoWebMetric = (
   argoMetric: ArgoMetric,
   condition: Result<MetricCondition, string>,
-  timingConfig: ConfigValues,
   conversionContext: MetricConversionContext,
 ): MetricConversion => {
   const { metric } = argoMetric;
@@ -286,10 +290,8 @@ const convertArgoWebMetric = (
   }
   if (conditions.length === 0)
     return problem("it only checks that a URL responds. If the URL is the app's, add its path to `checks`");
-  const [url, thresholds] = [
-    convertWebMetricUrl(sourceUrl, conversionContext.names),
-    convertWebMetricThresholds(argoMetric, condition),
-  ];
+  const url = convertWebMetricUrl(sourceUrl, conversionContext.names);
+  const thresholds = convertWebMetricThresholds(argoMetric, condition);
   if (url === null)
     return problem('its URL may contain a key or be unreachable from a runner. Add it as a `url` metric');
   if (!thresholds.ok) return thresholds;
@@ -298,7 +300,7 @@ const convertArgoWebMetric = (
       name: readFieldText(metric, 'name'),
       url,
       ...thresholds.value,
-      ...timingConfig,
+      ...buildMetricTimingConfig(argoMetric),
       ...buildDryRunConfig(argoMetric),
     },
   ];
@@ -343,18 +345,21 @@ const getPrimaryConditionField = (metric: SourceField): SourceField =>
   getSubfield(metric, readFieldText(metric, 'successCondition') === '' ? 'failureCondition' : 'successCondition');
 
 const mergeMetricConditions = ({ metric, fill }: ArgoMetric): Result<MetricCondition, string> => {
-  const conditions = ['successCondition', 'failureCondition']
-    .filter((key) => readFieldText(metric, key) !== '')
-    .map((key) => {
-      const text = fill(getSubfield(metric, key));
-      return text.ok ? parseArgoCondition(text.value, key === 'failureCondition') : text;
-    });
-  const [first = problem('it has no condition, so its value never failed an analysis'), second = first] = conditions;
+  const conditions: Result<MetricCondition, string>[] = [];
+  for (const key of ['successCondition', 'failureCondition']) {
+    if (readFieldText(metric, key) === '') continue;
+    const text = fill(getSubfield(metric, key));
+    conditions.push(text.ok ? parseArgoCondition(text.value, key === 'failureCondition') : text);
+  }
+  const [first] = conditions;
+  if (first === undefined) return problem('it has no condition, so its value never failed an analysis');
+  const second = conditions[1] ?? first;
   if (!first.ok) return first;
   if (!second.ok) return second;
   if (first.value.path !== second.value.path) return problem('its conditions refer to two different values');
   const allLimits = [first.value.limits, second.value.limits];
-  const [mins, maxes] = [allLimits.flatMap(({ min }) => min ?? []), allLimits.flatMap(({ max }) => max ?? [])];
+  const mins = allLimits.flatMap(({ min }) => min ?? []);
+  const maxes = allLimits.flatMap(({ max }) => max ?? []);
   const limits = {
     ...(mins.length > 0 ? { min: Math.max(...mins) } : {}),
     ...(maxes.length > 0 ? { max: Math.min(...maxes) } : {}),
@@ -364,16 +369,20 @@ const mergeMetricConditions = ({ metric, fill }: ArgoMetric): Result<MetricCondi
 
 const buildMetricConditionRows = (metric: SourceField, { isGuarded }: MetricCondition): readonly ConversionRow[] => {
   const field = getPrimaryConditionField(metric);
-  const bothConditionsNote =
-    'A value must meet both conditions. A value between them triggers a rollback instead of pausing as inconclusive.';
-  return [
-    isGuarded
-      ? buildChangedRow(field, 'The threshold is kept. Missing data holds the step, unless `on-no-data` is set.')
-      : buildConvertedRow(field, 'The threshold.'),
-    ...(getFieldKey(field) === 'successCondition'
-      ? applyFieldMappings(metric, [['failureCondition', buildChangedRow, bothConditionsNote]])
-      : []),
-  ];
+  const rows: ConversionRow[] = [];
+  if (isGuarded) {
+    rows.push(
+      buildChangedRow(field, 'The threshold is kept. Missing data holds the step, unless `on-no-data` is set.'),
+    );
+  } else {
+    rows.push(buildConvertedRow(field, 'The threshold.'));
+  }
+  if (getFieldKey(field) === 'successCondition') {
+    const bothConditionsNote =
+      'A value must meet both conditions. A value between them triggers a rollback instead of pausing as inconclusive.';
+    rows.push(...applyFieldMappings(metric, [['failureCondition', buildChangedRow, bothConditionsNote]]));
+  }
+  return rows;
 };
 
 /**
@@ -383,35 +392,30 @@ const buildMetricConditionRows = (metric: SourceField, { isGuarded }: MetricCond
 const hasChildFields = (field: SourceField): boolean => listChildFields(field).length > 0;
 
 const convertArgoPrometheusProvider = (provider: SourceField, argoMetric: ArgoMetric): readonly ConversionRow[] => {
+  const address = readMetricSetting(argoMetric, 'provider', 'prometheus', 'address');
+  const rows = [convertPrometheusAddress(getSubfield(provider, 'address'), address)];
   const authentication = getSubfield(provider, 'authentication');
-  return [
-    convertPrometheusAddress(
-      getSubfield(provider, 'address'),
-      readMetricSetting(argoMetric, 'provider', 'prometheus', 'address'),
-    ),
-    ...[getSubfield(provider, 'headers'), getSubfield(authentication, 'basicAuth')]
-      .filter(hasChildFields)
-      .map(buildPrometheusHeadersRow),
-    ...[getSubfield(authentication, 'oauth2')]
-      .filter(hasChildFields)
-      .map((authField) =>
-        buildManualStepRow(authField, 'Fetch the token in an earlier step, and pass it in `prometheus-headers`.'),
-      ),
-    ...[getSubfield(authentication, 'sigv4')].filter(hasChildFields).map((authField) => ({
-      ...buildManualStepRow(
-        authField,
-        'Converted to `prometheus-login: aws`. Authenticate to AWS in an earlier step, or add `role=ARN` for a role that trusts the repository.',
-      ),
-      inputs: { 'prometheus-login': 'aws' },
-    })),
+  for (const field of [getSubfield(provider, 'headers'), getSubfield(authentication, 'basicAuth')]) {
+    if (hasChildFields(field)) rows.push(buildPrometheusHeadersRow(field));
+  }
+  const oauth2 = getSubfield(authentication, 'oauth2');
+  if (hasChildFields(oauth2)) {
+    rows.push(buildManualStepRow(oauth2, 'Fetch the token in an earlier step, and pass it in `prometheus-headers`.'));
+  }
+  const sigv4 = getSubfield(authentication, 'sigv4');
+  if (hasChildFields(sigv4)) {
+    const text =
+      'Converted to `prometheus-login: aws`. Authenticate to AWS in an earlier step, or add `role=ARN` for a role that trusts the repository.';
+    rows.push({ ...buildManualStepRow(sigv4, text), inputs: { 'prometheus-login': 'aws' } });
+  }
+  rows.push(
     ...applyFieldMappings(provider, [
       ['timeout', buildUnsupportedRow, 'The request timeout is not configurable.'],
       ['rangeQuery', buildChangedRow, 'The action polls instant queries instead of running a range query.'],
-      isFieldTrue(provider, 'insecure')
-        ? ['insecure', buildManualStepRow, TLS_VERIFICATION_NOTE]
-        : ['insecure', buildConvertedRow, 'Disabled.'],
     ]),
-  ];
+    ...convertSkipTlsVerification(getSubfield(provider, 'insecure')),
+  );
+  return rows;
 };
 
 const VENDOR_FIELD_MAPPINGS: FieldMappings = [
@@ -437,43 +441,23 @@ const resolveProviderQuery = (provider: SourceField): SourceField => {
   };
 };
 
-const convertMetricQuery = (
-  thresholdMetric: ThresholdMetric,
-  provider: SourceField,
-  argoMetric: ArgoMetric,
-  conversionContext: MetricConversionContext,
-): MetricConversion => {
-  const type = getFieldKey(provider);
-  if (type === 'prometheus') return convertPrometheusMetric(thresholdMetric, conversionContext);
-  const address = readMetricSetting(argoMetric, 'provider', type, 'address');
-  const conversion = convertVendorMetric(
-    thresholdMetric,
-    { type, field: provider, address, hasLogin: false },
-    conversionContext,
-  );
-  return conversion.ok ? ok([...conversion.value, ...applyFieldMappings(provider, VENDOR_FIELD_MAPPINGS)]) : conversion;
-};
-
 const convertMetricByProvider = (
   argoMetric: ArgoMetric,
   provider: SourceField,
   conversionContext: MetricConversionContext,
 ): MetricConversion => {
   const { metric, fill, isDry } = argoMetric;
-  if (getFieldKey(provider) === 'web')
-    return convertArgoWebMetric(
-      argoMetric,
-      mergeMetricConditions(argoMetric),
-      buildMetricTimingConfig(argoMetric),
-      conversionContext,
-    );
-  const why = getFieldKey(provider) === 'prometheus' ? null : explainUnsupportedProvider(getFieldKey(provider));
-  if (why !== null) return problem(why);
-  const field = resolveProviderQuery(provider);
-  const [condition, query] = [mergeMetricConditions(argoMetric), fill(field)];
+  const type = getFieldKey(provider);
+  const condition = mergeMetricConditions(argoMetric);
+  if (type === 'web') return convertArgoWebMetric(argoMetric, condition, conversionContext);
+  const unsupportedReason = type === 'prometheus' ? null : explainUnsupportedProvider(type);
+  if (unsupportedReason !== null) return problem(unsupportedReason);
   if (!condition.ok) return condition;
+  const field = resolveProviderQuery(provider);
+  const query = fill(field);
   if (!query.ok) return query;
-  const thresholdMetric = {
+
+  const thresholdMetric: ThresholdMetric = {
     ...condition.value,
     name: readFieldText(metric, 'name'),
     field,
@@ -482,8 +466,16 @@ const convertMetricByProvider = (
     isDry,
     isLate: startsAfterFirstWeight(argoMetric.analysis),
   };
-  const conversion = convertMetricQuery(thresholdMetric, provider, argoMetric, conversionContext);
-  return conversion.ok ? ok([...conversion.value, ...buildMetricConditionRows(metric, condition.value)]) : conversion;
+  const conditionRows = buildMetricConditionRows(metric, condition.value);
+  if (type === 'prometheus') {
+    const conversion = convertPrometheusMetric(thresholdMetric, conversionContext);
+    return conversion.ok ? ok([...conversion.value, ...conditionRows]) : conversion;
+  }
+  const address = readMetricSetting(argoMetric, 'provider', type, 'address');
+  const sourceProvider = { type, field: provider, address, hasLogin: false };
+  const conversion = convertVendorMetric(thresholdMetric, sourceProvider, conversionContext);
+  if (!conversion.ok) return conversion;
+  return ok([...conversion.value, ...applyFieldMappings(provider, VENDOR_FIELD_MAPPINGS), ...conditionRows]);
 };
 
 const buildRowsForArgoMetric = (
@@ -491,23 +483,23 @@ const buildRowsForArgoMetric = (
   conversionContext: MetricConversionContext,
 ): readonly ConversionRow[] => {
   const { metric } = argoMetric;
+  const name = readFieldText(metric, 'name');
   const provider = listChildFields(getSubfield(metric, 'provider')).find(isFieldSet);
-  const conversion =
-    provider === undefined
-      ? problem('it has no `provider`')
-      : convertMetricByProvider(argoMetric, provider, conversionContext);
-  return [
-    ...(conversion.ok
-      ? [
-          ...conversion.value,
-          ...applyFieldMappings(metric, METRIC_FIELD_MAPPINGS),
-          ...buildFailureLimitRows(argoMetric),
-        ]
-      : [buildSkippedMetricRow(metric, readFieldText(metric, 'name'), conversion.problem)]),
-    ...(provider !== undefined && getFieldKey(provider) === 'prometheus'
-      ? convertArgoPrometheusProvider(provider, argoMetric)
-      : []),
-  ];
+  if (provider === undefined) return [buildSkippedMetricRow(metric, name, 'it has no `provider`')];
+
+  const rows: ConversionRow[] = [];
+  const conversion = convertMetricByProvider(argoMetric, provider, conversionContext);
+  if (conversion.ok) {
+    rows.push(
+      ...conversion.value,
+      ...applyFieldMappings(metric, METRIC_FIELD_MAPPINGS),
+      ...buildFailureLimitRows(argoMetric),
+    );
+  } else {
+    rows.push(buildSkippedMetricRow(metric, name, conversion.problem));
+  }
+  if (getFieldKey(provider) === 'prometheus') rows.push(...convertArgoPrometheusProvider(provider, argoMetric));
+  return rows;
 };
 
 /**
@@ -519,18 +511,17 @@ export const convertArgoAnalyses = (
   experiments: readonly SourceField[],
   conversionContext: MetricConversionContext,
 ): readonly ConversionRow[] => {
-  const rows = analyses.flatMap((analysis) => {
+  const rows: ConversionRow[] = [];
+  for (const analysis of analyses) {
     const collected = collectAnalysisMetrics(analysis, conversionContext.world);
     const metricRows = collected.metrics.flatMap((argoMetric) => buildRowsForArgoMetric(argoMetric, conversionContext));
+    rows.push(...collected.rows, ...metricRows);
     const hasLimits = metricRows.some(({ config = {} }) => 'metrics' in config);
-    return [...collected.rows, ...metricRows, ...(hasLimits ? buildLateAnalysisRows(analysis) : [])];
-  });
+    if (hasLimits) rows.push(...buildLateAnalysisRows(analysis));
+  }
   const [first] = [...analyses, ...experiments];
   return first === undefined ? rows : withFallbackPreset(first, rows);
 };
-
-// The functions below convert the timing and the failure limits of a Rollout's analyses. Source: argo-rollouts 9f8d111,
-// analysis/analysis.go (`assessMetricStatus`).
 
 const isBackgroundAnalysis = (analysis: SourceField): boolean =>
   getFieldKey(analysis) === 'analysis' && !analysis.path.includes('steps');
@@ -562,7 +553,7 @@ const buildLateAnalysisRows = (analysis: SourceField): readonly ConversionRow[] 
 const HOUR_MS = 60 * ONE_MINUTE_MS;
 
 /** Converts Argo's `failureLimit` to `failed-checks` or `failure-limit`, with a note on how the behaviour differs. */
-const convertFailureLimit = (argoMetric: ArgoMetric): readonly [ConfigValues, string] => {
+const convertFailureLimit = (argoMetric: ArgoMetric): { readonly config: ConfigValues; readonly note: string } => {
   const readNumberSetting = (key: string): number | null => parseFiniteNumber(readMetricSetting(argoMetric, key));
   const limit = readNumberSetting('failureLimit') ?? 0;
   if (limit < 0) {
@@ -572,26 +563,29 @@ const convertFailureLimit = (argoMetric: ArgoMetric): readonly [ConfigValues, st
     const count = readNumberSetting('count') ?? 0;
     const checks =
       count > 0 ? Math.max(1, count - (readNumberSetting('consecutiveSuccessLimit') ?? 1) + 1) : measurementsPerHour;
-    return [
-      { 'failed-checks': checks },
-      `In Argo, failed measurements never failed this metric. Now a failing \`query\` holds the step, and rolls back after ${checks} failed measurements. Raise \`failed-checks\` to wait longer. Error rate and latency metrics roll back as soon as there is enough evidence.`,
-    ];
+    return {
+      config: { 'failed-checks': checks },
+      note: `In Argo, failed measurements never failed this metric. Now a failing \`query\` holds the step, and rolls back after ${checks} failed measurements. Raise \`failed-checks\` to wait longer. Error rate and latency metrics roll back as soon as there is enough evidence.`,
+    };
   }
   if (limit > 0 && isBackgroundAnalysis(argoMetric.analysis))
-    return [
-      { 'failed-checks': limit + 1 },
-      'Converted to `failed-checks` for a `query`, counted over the whole rollout as in Argo. A failing measurement holds the step. Error rate and latency metrics do not need it.',
-    ];
-  return [
-    limit > 0 ? { 'failure-limit': limit } : {},
-    'Converted to `failure-limit` for a `query`, which resets at each step. Error rate and latency metrics do not need it.',
-  ];
+    return {
+      config: { 'failed-checks': limit + 1 },
+      note: 'Converted to `failed-checks` for a `query`, counted over the whole rollout as in Argo. A failing measurement holds the step. Error rate and latency metrics do not need it.',
+    };
+  return {
+    config: limit > 0 ? { 'failure-limit': limit } : {},
+    note: 'Converted to `failure-limit` for a `query`, which resets at each step. Error rate and latency metrics do not need it.',
+  };
 };
 
 const buildMetricTimingConfig = (argoMetric: ArgoMetric): ConfigValues => {
   const every = parseDurationOrSeconds(readMetricSetting(argoMetric, 'interval'));
-  return { ...(every === null ? {} : { every: formatDurationInput(every) }), ...convertFailureLimit(argoMetric)[0] };
+  return {
+    ...(every === null ? {} : { every: formatDurationInput(every) }),
+    ...convertFailureLimit(argoMetric).config,
+  };
 };
 
 const buildFailureLimitRows = (argoMetric: ArgoMetric): readonly ConversionRow[] =>
-  applyFieldMappings(argoMetric.metric, [['failureLimit', buildChangedRow, convertFailureLimit(argoMetric)[1]]]);
+  applyFieldMappings(argoMetric.metric, [['failureLimit', buildChangedRow, convertFailureLimit(argoMetric).note]]);

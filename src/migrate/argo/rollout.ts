@@ -22,6 +22,7 @@ import {
   buildIncompleteObjectRow,
   checkWorkloadKindSupported,
   convertDeploymentReference,
+  convertProgressDeadline,
   convertSourceNamespace,
   listSelectorLabelValues,
   type MigrationContext,
@@ -114,12 +115,10 @@ const ROUTER_FIELD_MAPPINGS: FieldMappings = [
 ];
 
 const convertRouteNamespace = (holder: SourceField): readonly ConversionRow[] => {
-  const isSameNamespace = readFieldText(holder, 'namespace') === holder.source.namespace;
-  return applyFieldMappings(holder, [
-    isSameNamespace
-      ? ['namespace', buildConvertedRow, '`namespace`']
-      : ['namespace', buildManualStepRow, OTHER_NAMESPACE_NOTE],
-  ]);
+  const namespace = getSubfield(holder, 'namespace');
+  if (!isFieldSet(namespace)) return [];
+  if (readFieldText(namespace) === holder.source.namespace) return [buildConvertedRow(namespace, '`namespace`')];
+  return [buildManualStepRow(namespace, OTHER_NAMESPACE_NOTE)];
 };
 
 /**
@@ -148,14 +147,14 @@ const convertRouteReference = (route: SourceField, kind: string): readonly Conve
 };
 
 const convertRouterSettings = (router: SourceField, kinds: RouteKindsByField): readonly ConversionRow[] => {
-  const routes = Object.entries(kinds).flatMap(([key, kind]) => {
+  const routeRows: ConversionRow[] = [];
+  for (const [key, kind] of Object.entries(kinds)) {
     const field = getSubfield(router, key);
-    return (Array.isArray(field.value) ? listFieldItems(field) : [field]).flatMap((route) =>
-      convertRouteReference(route, kind),
-    );
-  });
+    const references = Array.isArray(field.value) ? listFieldItems(field) : [field];
+    for (const reference of references) routeRows.push(...convertRouteReference(reference, kind));
+  }
   const settingRows = [...applyFieldMappings(router, ROUTER_FIELD_MAPPINGS), ...convertRouteNamespace(router)];
-  if (routes.length > 0) return [...routes, ...settingRows];
+  if (routeRows.length > 0) return [...routeRows, ...settingRows];
   if (getFieldKey(router) === 'smi')
     return [
       markRowAsRemark(mapFieldToConfig(router, { route: [`trafficsplit/${router.source.name}`] })),
@@ -166,20 +165,22 @@ const convertRouterSettings = (router: SourceField, kinds: RouteKindsByField): r
 
 const convertArgoTrafficRouting = (routing: SourceField): readonly ConversionRow[] => {
   if (!isFieldSet(routing)) return [buildReplicaSplitRow(routing)];
-  return [
-    ...listChildFields(routing).flatMap((router) => {
-      const kinds = getOwnProperty(ROUTE_KINDS_BY_ROUTER, getFieldKey(router));
-      return kinds === undefined ? [] : convertRouterSettings(router, kinds);
-    }),
-    ...listChildFields(getSubfield(routing, 'plugins')).flatMap((plugin) =>
-      convertRouterSettings(plugin, PLUGIN_ROUTE_KINDS),
-    ),
+  const rows: ConversionRow[] = [];
+  for (const router of listChildFields(routing)) {
+    const kinds = getOwnProperty(ROUTE_KINDS_BY_ROUTER, getFieldKey(router));
+    if (kinds !== undefined) rows.push(...convertRouterSettings(router, kinds));
+  }
+  for (const plugin of listChildFields(getSubfield(routing, 'plugins'))) {
+    rows.push(...convertRouterSettings(plugin, PLUGIN_ROUTE_KINDS));
+  }
+  rows.push(
     ...applyFieldMappings(routing, [
       ['appMesh', buildManualStepRow, "Name this VirtualService's VirtualRouter, as `route: virtualrouter/NAME`."],
       ['managedRoutes', buildConvertedRow, 'Preview rules are created and removed automatically.'],
       ['maxTrafficWeight', buildConvertedRow, 'The weights, as percentages.'],
     ]),
-  ];
+  );
+  return rows;
 };
 
 /** One traffic weight, with the pauses, analyses and experiments that run before the next weight. */
@@ -221,18 +222,16 @@ const groupStepsByWeight = (
 
 const convertPauseStep = (pause: SourceField, isFirst: boolean, isKept: boolean): readonly ConversionRow[] => {
   if (isIndefinitePause(pause)) {
+    if (isKept) return [markRowAsRemark(buildChangedRow(pause, APPROVAL_STEP_NOTE))];
     const advice = isFirst
       ? APPROVAL_BEFORE_JOB_NOTE
       : `This weight is dropped, so the previous step waits instead. ${APPROVAL_STEP_NOTE}`;
-    return [markRowAsRemark(isKept ? buildChangedRow(pause, APPROVAL_STEP_NOTE) : buildManualStepRow(pause, advice))];
+    return [markRowAsRemark(buildManualStepRow(pause, advice))];
   }
   const duration = getSubfield(pause, 'duration');
   if (readFieldDuration(duration) === null) return [];
-  return [
-    isKept
-      ? buildConvertedRow(duration, '`interval`')
-      : buildUnsupportedRow(duration, 'The weight that this pause applied to has no step.'),
-  ];
+  if (isKept) return [buildConvertedRow(duration, '`interval`')];
+  return [buildUnsupportedRow(duration, 'The weight that this pause applied to has no step.')];
 };
 
 const convertHeaderRouteStep = (part: SourceField): ConversionRow => {
@@ -242,15 +241,9 @@ const convertHeaderRouteStep = (part: SourceField): ConversionRow => {
     otherMatches.length > 0
       ? null
       : convertHeaderMatchToCohort(readFieldText(match, 'headerName'), getSubfield(match, 'headerValue'));
-  return preview === null
-    ? buildManualStepRow(part, `Not converted. ${SINGLE_COHORT_NOTE}`)
-    : buildChangedRow(
-        part,
-        'Converted to `preview`, which lasts for the whole rollout. Preview traffic is not analysed.',
-        {
-          preview,
-        },
-      );
+  if (preview === null) return buildManualStepRow(part, `Not converted. ${SINGLE_COHORT_NOTE}`);
+  const text = 'Converted to `preview`, which lasts for the whole rollout. Preview traffic is not analysed.';
+  return buildChangedRow(part, text, { preview });
 };
 
 const convertAuxiliaryStep = (part: SourceField): readonly ConversionRow[] => {
@@ -302,21 +295,23 @@ const convertArgoCanarySteps = (canary: SourceField, context: MigrationContext):
   );
   const isAnyHeld = stages.some(({ field, holds }) => field !== null && holds.length > 0);
   const hasPreview = rows.some(({ config = {} }) => 'preview' in config);
+  const splitsByReplicas = !isFieldSet(getSubfield(canary, 'trafficRouting'));
   const steps: ConvertedStep[] = [];
   for (const stage of stages) {
     const { field, weight, holds } = stage;
     const weightProblem =
       weight === steps.at(-1)?.weight
         ? 'Not converted. Weights can only increase, and an earlier step already reached this one.'
-        : findStepWeightProblem(weight, steps, !isFieldSet(getSubfield(canary, 'trafficRouting')));
+        : findStepWeightProblem(weight, steps, splitsByReplicas);
     const isSkipped = holds.length === 0 && (isAnyHeld || weight >= 100 || field === null);
     const isKept = !isSkipped && weightProblem === null && (weight > 0 || hasPreview);
-    // If a dropped weight required approval, the previous step requires it instead.
-    const previousStep = isKept || !stage.approval ? undefined : steps.pop();
-    steps.push(
-      ...(isKept ? [stage] : []),
-      ...(previousStep === undefined ? [] : [{ ...previousStep, approval: true }]),
-    );
+    if (isKept) {
+      steps.push(stage);
+    } else if (stage.approval) {
+      // If a dropped weight required approval, the previous step requires it instead.
+      const previousStep = steps.pop();
+      if (previousStep !== undefined) steps.push({ ...previousStep, approval: true });
+    }
     if (field !== null && isSkipped && weight < 100)
       rows.push(buildChangedRow(field, 'Not converted, because no pause or analysis holds this weight.'));
     if (field !== null && !isSkipped && weightProblem !== null) rows.push(buildUnsupportedRow(field, weightProblem));
@@ -375,21 +370,22 @@ const STRATEGY_FIELD_MAPPINGS: FieldMappings = [
 ];
 
 const convertCanaryStrategy = (canary: SourceField, context: MigrationContext): readonly ConversionRow[] => {
-  const [service, dynamicStableScale] = [
-    getSubfield(canary, 'stableService'),
-    getSubfield(canary, 'dynamicStableScale'),
-  ];
-  const inPlaceNote =
-    'Converted to `promote-at: last-step`. Stable is not scaled down, but no second full set of pods is needed.';
-  return [
-    ...convertArgoTrafficRouting(getSubfield(canary, 'trafficRouting')),
-    ...(isFieldSet(service) ? [mapFieldToConfig(service, { service: readFieldText(service) })] : []),
+  const rows = [...convertArgoTrafficRouting(getSubfield(canary, 'trafficRouting'))];
+  const service = getSubfield(canary, 'stableService');
+  if (isFieldSet(service)) rows.push(mapFieldToConfig(service, { service: readFieldText(service) }));
+  rows.push(
     ...convertArgoCanarySteps(canary, context),
     ...mapDurationToConfig(getSubfield(canary, 'scaleDownDelaySeconds'), 'drain'),
-    ...(isFieldTrue(dynamicStableScale)
-      ? [buildChangedRow(dynamicStableScale, inPlaceNote, { 'promote-at': 'last-step' })]
-      : applyFieldMappings(canary, [['dynamicStableScale', buildConvertedRow, 'Disabled.']])),
-  ];
+  );
+  const dynamicStableScale = getSubfield(canary, 'dynamicStableScale');
+  if (isFieldTrue(dynamicStableScale)) {
+    const text =
+      'Converted to `promote-at: last-step`. Stable is not scaled down, but no second full set of pods is needed.';
+    rows.push(buildChangedRow(dynamicStableScale, text, { 'promote-at': 'last-step' }));
+  } else if (isFieldSet(dynamicStableScale)) {
+    rows.push(buildConvertedRow(dynamicStableScale, 'Disabled.'));
+  }
+  return rows;
 };
 
 const ANALYSED_AFTER_SWITCH_NOTE =
@@ -397,10 +393,8 @@ const ANALYSED_AFTER_SWITCH_NOTE =
 const DEFAULT_SCALE_DOWN_DELAY_MS = 30_000;
 
 const convertBlueGreenStrategy = (blueGreen: SourceField, context: MigrationContext): readonly ConversionRow[] => {
-  const [autoPromotion, activeService] = [
-    getSubfield(blueGreen, 'autoPromotionEnabled'),
-    getSubfield(blueGreen, 'activeService'),
-  ];
+  const autoPromotion = getSubfield(blueGreen, 'autoPromotionEnabled');
+  const activeService = getSubfield(blueGreen, 'activeService');
   const computePhaseDuration = (key: string, defaultMs: number, analysis: string): number =>
     Math.max(
       1000,
@@ -414,17 +408,20 @@ const convertBlueGreenStrategy = (blueGreen: SourceField, context: MigrationCont
     'postPromotionAnalysis',
   );
   const isGated = isFieldSet(autoPromotion) && !isFieldTrue(autoPromotion);
-  return [
-    ...(isFieldSet(activeService) ? [mapFieldToConfig(activeService, { service: readFieldText(activeService) })] : []),
-    ...buildSelectorSwitchRows(blueGreen, beforeSwitchMs, afterSwitchMs, isGated),
-    ...(isGated
-      ? [buildChangedRow(autoPromotion, APPROVAL_STEP_NOTE)]
-      : applyFieldMappings(blueGreen, [['autoPromotionEnabled', buildConvertedRow, 'The steps.']])),
+
+  const rows: ConversionRow[] = [];
+  if (isFieldSet(activeService)) rows.push(mapFieldToConfig(activeService, { service: readFieldText(activeService) }));
+  rows.push(...buildSelectorSwitchRows(blueGreen, beforeSwitchMs, afterSwitchMs, isGated));
+  if (isGated) rows.push(buildChangedRow(autoPromotion, APPROVAL_STEP_NOTE));
+  else if (isFieldSet(autoPromotion)) rows.push(buildConvertedRow(autoPromotion, 'The steps.'));
+  rows.push(
     ...applyFieldMappings(blueGreen, [['autoPromotionSeconds scaleDownDelaySeconds', buildConvertedRow, 'The steps.']]),
-    ...[getSubfield(blueGreen, 'prePromotionAnalysis')]
-      .filter(isFieldSet)
-      .map((analysis) => markRowAsRemark(buildManualStepRow(analysis, ANALYSED_AFTER_SWITCH_NOTE))),
-  ];
+  );
+  const prePromotionAnalysis = getSubfield(blueGreen, 'prePromotionAnalysis');
+  if (isFieldSet(prePromotionAnalysis)) {
+    rows.push(markRowAsRemark(buildManualStepRow(prePromotionAnalysis, ANALYSED_AFTER_SWITCH_NOTE)));
+  }
+  return rows;
 };
 
 const convertRollbackWindow = (window: SourceField): readonly ConversionRow[] => {
@@ -482,40 +479,39 @@ const convertNotificationAnnotations = (source: SourceObject): readonly Conversi
 
 const convertRolloutSpec = (spec: SourceField, context: MigrationContext): readonly ConversionRow[] => {
   const { source } = spec;
-  const [reference, strategy, deadline] = [
-    getSubfield(spec, 'workloadRef'),
-    getArgoStrategyField(spec),
-    getSubfield(spec, 'progressDeadlineSeconds'),
-  ];
-  if (
-    !isFieldSet(reference) &&
-    !(isFieldSet(getSubfield(spec, 'template')) && isFieldSet(getSubfield(spec, 'selector')))
-  )
+  const reference = getSubfield(spec, 'workloadRef');
+  const hasOwnPods = isFieldSet(getSubfield(spec, 'template')) && isFieldSet(getSubfield(spec, 'selector'));
+  if (!isFieldSet(reference) && !hasOwnPods)
     return [buildIncompleteObjectRow(spec, '`template` with a `selector`, and no `workloadRef`')];
   const unsupportedRow = checkWorkloadKindSupported(reference);
   if (unsupportedRow !== null) return [unsupportedRow];
-  const name = getSubfield(getRootField(source), 'metadata', 'name');
-  return [
-    ...(isFieldSet(reference)
-      ? convertDeploymentReference(reference, context)
-      : [
-          mapFieldToConfig(name, { deployment: source.name }),
-          buildImageInputRow(name, getSubfield(spec, 'template'), source.name),
-        ]),
+
+  const rows: ConversionRow[] = [];
+  if (isFieldSet(reference)) {
+    rows.push(...convertDeploymentReference(reference, context));
+  } else {
+    const name = getSubfield(getRootField(source), 'metadata', 'name');
+    rows.push(
+      mapFieldToConfig(name, { deployment: source.name }),
+      buildImageInputRow(name, getSubfield(spec, 'template'), source.name),
+    );
+  }
+  const strategy = getArgoStrategyField(spec);
+  rows.push(
     convertSourceNamespace(source),
-    ...(isFieldSet(deadline)
-      ? mapDurationToConfig(deadline, 'ready-timeout')
-      : [mapFieldToConfig(deadline, { 'ready-timeout': '10m' })]),
+    ...convertProgressDeadline(spec),
     ...applyFieldMappings(spec, SPEC_FIELD_MAPPINGS),
     ...applyFieldMappings(strategy, STRATEGY_FIELD_MAPPINGS),
-    ...(getFieldKey(strategy) === 'canary'
-      ? convertCanaryStrategy(strategy, context)
-      : convertBlueGreenStrategy(strategy, context)),
+  );
+  if (getFieldKey(strategy) === 'canary') rows.push(...convertCanaryStrategy(strategy, context));
+  else rows.push(...convertBlueGreenStrategy(strategy, context));
+  rows.push(
     ...convertArgoCanaryPodSettings(strategy),
     ...convertRollbackWindow(getSubfield(spec, 'rollbackWindow')),
     ...convertStrategyAnalyses(strategy, context),
     ...convertNotificationAnnotations(source),
-  ];
+  );
+  return rows;
 };
 
 export const convertArgoRollout = (source: SourceObject, context: MigrationContext): SourceRelease => ({

@@ -16,6 +16,7 @@ import {
   buildMissingReferenceRow,
   checkWorkloadKindSupported,
   convertDeploymentReference,
+  convertProgressDeadline,
   convertSourceNamespace,
   listSelectorLabelValues,
   type MigrationContext,
@@ -29,8 +30,6 @@ import {
   buildUnsupportedRow,
   type ConversionRow,
   type FieldMappings,
-  mapDurationToConfig,
-  mapFieldToConfig,
   type StepInputValues,
 } from '../row.ts';
 import { APPROVAL_BEFORE_JOB_NOTE, APPROVAL_STEP_NOTE } from '../steps.ts';
@@ -83,7 +82,9 @@ const convertFlaggerWebhook = (hook: SourceField, canaryService: string): readon
     ];
   }
   const mapping = getOwnProperty(WEBHOOK_MAPPINGS, type);
-  return mapping === undefined ? [] : [mapping[0](hook, mapping[1])];
+  if (mapping === undefined) return [];
+  const [buildRow, text] = mapping;
+  return [buildRow(hook, text)];
 };
 
 const convertFlaggerWebhooks = (
@@ -168,22 +169,21 @@ const ANALYSIS_FIELD_MAPPINGS: FieldMappings = [
 ];
 
 /** Flagger's v1alpha3 API calls this field `canaryAnalysis` instead of `analysis`. */
-export const getCanaryAnalysisField = (spec: SourceField): SourceField =>
-  getSubfield(
-    spec,
-    isFieldSet(getSubfield(spec, 'analysis')) || !isFieldSet(getSubfield(spec, 'canaryAnalysis'))
-      ? 'analysis'
-      : 'canaryAnalysis',
-  );
+export const getCanaryAnalysisField = (spec: SourceField): SourceField => {
+  const analysis = getSubfield(spec, 'analysis');
+  const legacyAnalysis = getSubfield(spec, 'canaryAnalysis');
+  return !isFieldSet(analysis) && isFieldSet(legacyAnalysis) ? legacyAnalysis : analysis;
+};
 
 const convertBooleanField = (
   field: SourceField,
   text: string,
   inputs: StepInputValues = {},
-): readonly ConversionRow[] =>
-  isFieldSet(field)
-    ? [isFieldTrue(field) ? { ...buildChangedRow(field, text), inputs } : buildConvertedRow(field, 'Disabled.')]
-    : [];
+): readonly ConversionRow[] => {
+  if (!isFieldSet(field)) return [];
+  if (!isFieldTrue(field)) return [buildConvertedRow(field, 'Disabled.')];
+  return [{ ...buildChangedRow(field, text), inputs }];
+};
 
 const convertCanarySpec = (spec: SourceField, context: MigrationContext): readonly ConversionRow[] => {
   const target = getSubfield(spec, 'targetRef');
@@ -193,14 +193,14 @@ const convertCanarySpec = (spec: SourceField, context: MigrationContext): readon
   const unsupportedRow = isKnative ? null : checkWorkloadKindSupported(target);
   if (unsupportedRow !== null) return [unsupportedRow];
   const provider = isKnative ? 'knative' : detectFlaggerMeshProvider(spec, context.sources);
-  const [analysis, deadline] = [getCanaryAnalysisField(spec), getSubfield(spec, 'progressDeadlineSeconds')];
-  const services = [getApexServiceName(spec), `${getApexServiceName(spec)}-canary`];
+  const analysis = getCanaryAnalysisField(spec);
+  const canaryService = `${getApexServiceName(spec)}-canary`;
   const names = {
     deployment,
-    services,
+    services: [getApexServiceName(spec), canaryService],
     apps: listSelectorLabelValues(spec.source, deployment, context),
     labels: {},
-    canaryService: `${getApexServiceName(spec)}-canary`,
+    canaryService,
     byPods: provider === 'kubernetes',
     isSwitch: provider === 'kubernetes',
   };
@@ -208,9 +208,7 @@ const convertCanarySpec = (spec: SourceField, context: MigrationContext): readon
     ...convertDeploymentReference(target, context, isKnative ? 'ksvc/' : ''),
     convertSourceNamespace(spec.source),
     ...convertFlaggerRouting(spec, provider),
-    ...(isFieldSet(deadline)
-      ? mapDurationToConfig(deadline, 'ready-timeout')
-      : [mapFieldToConfig(deadline, { 'ready-timeout': '10m' })]),
+    ...convertProgressDeadline(spec),
     ...convertBooleanField(
       getSubfield(spec, 'suspend'),
       'Flagger is suspended, but the workflow will release unless you disable it.',
@@ -225,7 +223,7 @@ const convertCanarySpec = (spec: SourceField, context: MigrationContext): readon
     ...applyFieldMappings(analysis, ANALYSIS_FIELD_MAPPINGS),
     ...convertFlaggerSteps(analysis, provider),
     ...convertFlaggerMetrics({ spec, analysis, provider, world: context, names }),
-    ...convertFlaggerWebhooks(analysis, `${getApexServiceName(spec)}-canary`, provider),
+    ...convertFlaggerWebhooks(analysis, canaryService, provider),
     ...convertFlaggerAlerts(analysis, context),
   ];
 };

@@ -54,7 +54,7 @@ const getHeyFlagValue = ({ flags }: HeyCommand, name: string): string =>
   flags.findLast(([flagName]) => flagName === name)?.[1] ?? '';
 const getHeyHttpMethod = (hey: HeyCommand): string => getHeyFlagValue(hey, 'm').toUpperCase() || 'GET';
 const listHeyHeaders = ({ flags }: HeyCommand): readonly string[] =>
-  flags.flatMap(([name, value]) => (['H', 'A'].includes(name) && !/^host:/i.test(value) ? [value] : []));
+  flags.filter(([name, value]) => ['H', 'A'].includes(name) && !/^host:/i.test(value)).map(([, value]) => value);
 
 const targetsServiceDirectly = ({ url }: HeyCommand, spec: SourceField): boolean =>
   [getApexServiceName(spec), `${getApexServiceName(spec)}-canary`].includes(url.hostname.split('.')[0] ?? '');
@@ -64,7 +64,8 @@ const targetsServiceDirectly = ({ url }: HeyCommand, spec: SourceField): boolean
  * never printed.
  */
 const readConvertibleHeyCommand = (hook: SourceField): Result<HeyCommand, string> => {
-  const [hey, spec] = [parseHeyCommand(getWebhookCommand(hook)), getSpecField(hook.source)];
+  const hey = parseHeyCommand(getWebhookCommand(hook));
+  const spec = getSpecField(hook.source);
   if (hey === null)
     return problem(
       'Only a single `hey` command over HTTP converts. List its requests in `load`, or run it as a Job in `checks`',
@@ -109,17 +110,20 @@ const convertHeyCommandToLoad = (hook: SourceField, hey: HeyCommand, maxRate: nu
   );
   const method = getHeyHttpMethod(hey) === 'GET' ? {} : { method: getHeyHttpMethod(hey) };
   const request = { path: hey.url.pathname, ...method, rate, within: `${seconds}s` };
-  const hasHeaders = listHeyHeaders(hey).length > 0;
-  const tasks = [
-    ...(targetsServiceDirectly(hey, getSpecField(hook.source))
-      ? []
-      : ['Requests bypass the router, so check that the pods serve this path.']),
-    ...(hasHeaders ? ['Create the secret `LOAD_HEADERS` with one `Name: value` per line.'] : []),
-  ];
-  const rateNote = rate === requestedRate ? '' : ` (was ${requestedRate > 0 ? requestedRate : 'unlimited'})`;
+  const previousRate = requestedRate > 0 ? requestedRate : 'unlimited';
+  const rateNote = rate === requestedRate ? '' : ` (was ${previousRate})`;
   const text = `Converted to \`load\`, which sends ${rate} requests/s${rateNote} to each version until the last step, through \`pods/proxy\`, and compares the responses. ${LOAD_NOT_COUNTED_NOTE}`;
+  const config = { load: [request] };
+
+  const hasHeaders = listHeyHeaders(hey).length > 0;
+  const tasks: string[] = [];
+  if (!targetsServiceDirectly(hey, getSpecField(hook.source))) {
+    tasks.push('Requests bypass the router, so check that the pods serve this path.');
+  }
+  if (hasHeaders) tasks.push('Create the secret `LOAD_HEADERS` with one `Name: value` per line.');
+  if (tasks.length === 0) return buildChangedRow(hook, text, config);
   return {
-    ...(tasks.length > 0 ? buildManualStepRow : buildChangedRow)(hook, [...tasks, text].join(' '), { load: [request] }),
+    ...buildManualStepRow(hook, [...tasks, text].join(' '), config),
     ...(hasHeaders && { inputs: { 'load-headers': toActionsExpression('secrets.LOAD_HEADERS') } }),
   };
 };
@@ -132,9 +136,8 @@ export const convertLoadTestWebhooks = (hooks: readonly SourceField[], provider:
     );
   const loadTests = hooks.map((hook) => ({ hook, hey: readConvertibleHeyCommand(hook) }));
   const maxRate = Math.max(1, Math.floor(MAX_LOAD_RATE.proxy / loadTests.filter(({ hey }) => hey.ok).length));
-  return loadTests.map(({ hook, hey }) =>
-    hey.ok
-      ? convertHeyCommandToLoad(hook, hey.value, maxRate)
-      : buildManualStepRow(hook, `The load test is not converted. ${hey.problem}.`),
-  );
+  return loadTests.map(({ hook, hey }) => {
+    if (!hey.ok) return buildManualStepRow(hook, `The load test is not converted. ${hey.problem}.`);
+    return convertHeyCommandToLoad(hook, hey.value, maxRate);
+  });
 };

@@ -6,12 +6,12 @@ import {
   COMPARED_WITH_STABLE_NOTE,
   convertPrometheusAddress,
   convertPrometheusMetric,
+  convertSkipTlsVerification,
   formatPercentSetting,
   type MetricConversion,
   type MetricConversionContext,
   type ThresholdMetric,
   type ThresholdRange,
-  TLS_VERIFICATION_NOTE,
   validateConvertedMetric,
   withFallbackPreset,
 } from '../metrics/prometheus.ts';
@@ -22,7 +22,6 @@ import {
   getSpecField,
   getSubfield,
   isFieldSet,
-  isFieldTrue,
   listFieldItems,
   readFieldDuration,
   readFieldNumber,
@@ -35,7 +34,6 @@ import {
   applyFieldMappings,
   buildChangedRow,
   buildConvertedRow,
-  buildManualStepRow,
   buildUnsupportedRow,
   type ConfigValues,
   type ConversionRow,
@@ -86,13 +84,14 @@ const isFlaggerBuiltInMetric = (metric: SourceField, ...names: readonly string[]
 /** Flagger's older `threshold` field is a minimum for the success rate, and a maximum for all other metrics. */
 const readMetricThresholds = (metric: SourceField): ThresholdRange => {
   const range = getSubfield(metric, 'thresholdRange');
-  const legacyThreshold = isFieldSet(getSubfield(metric, 'threshold')) ? readFieldNumber(metric, 'threshold') : 0;
-  const [min, max] = isFieldSet(range)
-    ? [readFieldNumber(range, 'min'), readFieldNumber(range, 'max')]
-    : isFlaggerBuiltInMetric(metric, SUCCESS_RATE_METRIC)
-      ? [legacyThreshold, null]
-      : [null, legacyThreshold];
-  return { ...(min === null ? {} : { min }), ...(max === null ? {} : { max }) };
+  if (isFieldSet(range)) {
+    const min = readFieldNumber(range, 'min');
+    const max = readFieldNumber(range, 'max');
+    return { ...(min === null ? {} : { min }), ...(max === null ? {} : { max }) };
+  }
+  const threshold = isFieldSet(getSubfield(metric, 'threshold')) ? readFieldNumber(metric, 'threshold') : 0;
+  if (threshold === null) return {};
+  return isFlaggerBuiltInMetric(metric, SUCCESS_RATE_METRIC) ? { min: threshold } : { max: threshold };
 };
 
 const listThresholdFields = (metric: SourceField): readonly SourceField[] =>
@@ -131,7 +130,8 @@ const convertRequestDurationMetric = (
   preset: string,
   context: FlaggerAnalysisContext,
 ): readonly ConversionRow[] => {
-  const [histogram, limits] = [getOwnProperty(HISTOGRAMS_BY_PRESET, preset), readMetricThresholds(metric)];
+  const histogram = getOwnProperty(HISTOGRAMS_BY_PRESET, preset);
+  const limits = readMetricThresholds(metric);
   if (histogram === undefined || Object.keys(limits).length === 0)
     return convertCommonMetricFields(metric, (field) =>
       buildUnsupportedRow(
@@ -161,19 +161,21 @@ const convertBuiltInMetrics = (
   const config = {
     metrics: [{ preset, ...(hasCeiling ? { ceiling: formatPercentSetting(100 - minSuccessRate) } : {}) }],
   };
-  const convertThreshold = (field: SourceField): ConversionRow =>
-    hasCeiling && readFieldNumber(field) === minSuccessRate
-      ? buildChangedRow(field, COMPARED_WITH_STABLE_NOTE)
-      : buildUnsupportedRow(
-          field,
-          "This threshold cannot be converted to a `ceiling`. The canary's error rate is compared with stable's.",
-        );
-  return metrics.flatMap((metric) => [
-    buildConvertedRow(getSubfield(metric, 'name'), '`metrics`', config),
-    ...(successMetrics.includes(metric)
-      ? convertCommonMetricFields(metric, convertThreshold)
-      : convertRequestDurationMetric(metric, preset, context)),
-  ]);
+  const convertThreshold = (field: SourceField): ConversionRow => {
+    if (hasCeiling && readFieldNumber(field) === minSuccessRate)
+      return buildChangedRow(field, COMPARED_WITH_STABLE_NOTE);
+    return buildUnsupportedRow(
+      field,
+      "This threshold cannot be converted to a `ceiling`. The canary's error rate is compared with stable's.",
+    );
+  };
+  const rows: ConversionRow[] = [];
+  for (const metric of metrics) {
+    rows.push(buildConvertedRow(getSubfield(metric, 'name'), '`metrics`', config));
+    if (successMetrics.includes(metric)) rows.push(...convertCommonMetricFields(metric, convertThreshold));
+    else rows.push(...convertRequestDurationMetric(metric, preset, context));
+  }
+  return rows;
 };
 
 /**
@@ -216,12 +218,8 @@ const convertFlaggerPrometheusProvider = (provider: SourceField): readonly Conve
   ...[getSubfield(provider, 'secretRef'), getSubfield(provider, 'headers')]
     .filter(isFieldSet)
     .map(buildPrometheusHeadersRow),
-  ...applyFieldMappings(provider, [
-    ['type', buildConvertedRow, '`prometheus`'],
-    isFieldTrue(provider, 'insecureSkipVerify')
-      ? ['insecureSkipVerify', buildManualStepRow, TLS_VERIFICATION_NOTE]
-      : ['insecureSkipVerify', buildConvertedRow, 'Disabled.'],
-  ]),
+  ...applyFieldMappings(provider, [['type', buildConvertedRow, '`prometheus`']]),
+  ...convertSkipTlsVerification(getSubfield(provider, 'insecureSkipVerify')),
 ];
 
 const isPrometheusProvider = (provider: SourceField): boolean =>
@@ -248,12 +246,11 @@ const convertMetricByProvider = (
     sourceProvider.type === 'externalmetrics'
       ? convertExternalMetric(thresholdMetric.value, context)
       : convertVendorMetric(thresholdMetric.value, sourceProvider, context);
-  return conversion.ok
-    ? ok([
-        ...conversion.value,
-        ...applyFieldMappings(provider, [['type address secretRef', buildConvertedRow, 'The metrics provider.']]),
-      ])
-    : conversion;
+  if (!conversion.ok) return conversion;
+  return ok([
+    ...conversion.value,
+    ...applyFieldMappings(provider, [['type address secretRef', buildConvertedRow, 'The metrics provider.']]),
+  ]);
 };
 
 const convertCustomMetric = (metric: SourceField, context: FlaggerAnalysisContext): readonly ConversionRow[] => {
@@ -290,19 +287,18 @@ export const convertFlaggerMetrics = (context: FlaggerAnalysisContext): readonly
     .filter((metric) => !builtInMetrics.includes(metric))
     .flatMap((metric) => convertCustomMetric(metric, context));
   const server = resolveFlaggerMetricsServer(spec, world.sources);
-  const hasBuiltIn = metrics.some((metric) => !isFieldSet(getSubfield(metric, 'templateRef')));
-  const hasAddress =
-    server !== '' || !customRows.some(({ config, inputs }) => 'prometheus' in { ...config, ...inputs });
+  const rows = [...convertBuiltInMetrics(builtInMetrics, context), ...customRows];
+  // A metric without a MetricTemplate queries Flagger's metrics server. If that is unknown, a template's address is used.
+  const usesMetricsServer = metrics.some((metric) => !isFieldSet(getSubfield(metric, 'templateRef')));
+  const hasTemplateAddress = customRows.some(({ config, inputs }) => 'prometheus' in { ...config, ...inputs });
+  if (usesMetricsServer && (server !== '' || !hasTemplateAddress)) {
+    rows.push(convertPrometheusAddress(getSubfield(spec, 'metricsServer'), server));
+  } else {
+    rows.push(...applyFieldMappings(spec, [['metricsServer', buildConvertedRow, 'No metric uses it.']]));
+  }
   const thresholdNote =
     'Converted to `failed-checks`, counted separately for each `query`. Error rate and latency metrics and `checks` do not need it, and roll back as soon as there is enough evidence.';
-  const rows = [
-    ...convertBuiltInMetrics(builtInMetrics, context),
-    ...customRows,
-    ...(hasBuiltIn && hasAddress
-      ? [convertPrometheusAddress(getSubfield(spec, 'metricsServer'), server)]
-      : applyFieldMappings(spec, [['metricsServer', buildConvertedRow, 'No metric uses it.']])),
-    ...applyFieldMappings(analysis, [['threshold', buildChangedRow, thresholdNote]]),
-  ];
+  rows.push(...applyFieldMappings(analysis, [['threshold', buildChangedRow, thresholdNote]]));
   return metrics.length === 0 ? rows : withFallbackPreset(getSubfield(analysis, 'metrics'), rows, server);
 };
 

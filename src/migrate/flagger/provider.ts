@@ -45,25 +45,29 @@ const ROUTE_REFERENCE_FIELDS: Readonly<Record<string, string>> = {
   apisix: 'routeRef',
 };
 
+/** Lists the values that the Flagger controller's Deployment gives a flag, or that its HelmRelease gives a key. */
+const listControllerSettingValues = (source: SourceObject, flag: string, key: string): readonly string[] => {
+  const spec = getSpecField(source);
+  if (source.type.startsWith('HelmRelease.') && source.name === 'flagger') return [readFieldText(spec, 'values', key)];
+  if (!isSourceOfKind(source, DEPLOYMENT)) return [];
+  return listFieldItems(getSubfield(spec, 'template', 'spec', 'containers'))
+    .filter((container) => readFieldText(container, 'name') === 'flagger')
+    .flatMap((container) => [
+      ...listFieldItems(getSubfield(container, 'command')),
+      ...listFieldItems(getSubfield(container, 'args')),
+    ])
+    .map((word) => new RegExp(`^--?${flag}=(.*)`).exec(readFieldText(word))?.[1] ?? '');
+};
+
 /**
  * Reads a setting of the Flagger controller from its Deployment or HelmRelease. Returns an empty string if it is
  * missing or the sources disagree.
  */
 const readFlaggerControllerSetting = (sources: readonly SourceObject[], flag: string, key: string): string => {
   const values = sources.flatMap((source) => {
-    const spec = getSpecField(source);
-    const sourceValues = isSourceOfKind(source, DEPLOYMENT)
-      ? listFieldItems(getSubfield(spec, 'template', 'spec', 'containers'))
-          .filter((container) => readFieldText(container, 'name') === 'flagger')
-          .flatMap((container) => [
-            ...listFieldItems(getSubfield(container, 'command')),
-            ...listFieldItems(getSubfield(container, 'args')),
-          ])
-          .map((word) => new RegExp(`^--?${flag}=(.*)`).exec(readFieldText(word))?.[1] ?? '')
-      : [source.type.startsWith('HelmRelease.') && source.name === 'flagger' ? readFieldText(spec, 'values', key) : ''];
     // A host without dots is a Service in the Flagger controller's namespace.
     const suffix = source.namespace === null ? '' : `.${source.namespace}.svc`;
-    return sourceValues
+    return listControllerSettingValues(source, flag, key)
       .filter(Boolean)
       .map((value) => value.replace(/^https?:\/\/[\w-]+(?=[:/]|$)/, (host) => `${host}${suffix}`));
   });
@@ -118,10 +122,8 @@ const convertProviderToRoute = (spec: SourceField, provider: string): Conversion
       field,
       "Kuma's TrafficRoute is not supported. Create a MeshHTTPRoute, and set it as `route`.",
     );
-  const [kind, reference] = [
-    getOwnProperty(ROUTE_KINDS_BY_PROVIDER, provider),
-    getOwnProperty(ROUTE_REFERENCE_FIELDS, provider),
-  ];
+  const kind = getOwnProperty(ROUTE_KINDS_BY_PROVIDER, provider);
+  const reference = getOwnProperty(ROUTE_REFERENCE_FIELDS, provider);
   if (kind === undefined)
     return buildManualStepRow(
       field,
@@ -132,20 +134,17 @@ const convertProviderToRoute = (spec: SourceField, provider: string): Conversion
   });
 };
 
-export const convertFlaggerRouting = (spec: SourceField, provider: string): readonly ConversionRow[] => [
-  convertProviderToRoute(spec, provider),
-  ...applyFieldMappings(spec, [
-    getOwnProperty(ROUTE_REFERENCE_FIELDS, provider) === undefined
-      ? [
-          'ingressRef routeRef',
-          buildManualStepRow,
-          'If this object splits traffic, set `route` to `nginx/NAME`, `skipper/NAME` or `apisixroute/NAME`.',
-        ]
-      : ['ingressRef routeRef', buildConvertedRow, '`route`'],
-  ]),
-  ...(provider === 'knative'
-    ? []
-    : [
-        mapFieldToConfig(getSubfield(spec, 'service', 'name'), { service: getServiceNameAfterCutover(spec, provider) }),
-      ]),
-];
+export const convertFlaggerRouting = (spec: SourceField, provider: string): readonly ConversionRow[] => {
+  const rows = [convertProviderToRoute(spec, provider)];
+  if (getOwnProperty(ROUTE_REFERENCE_FIELDS, provider) === undefined) {
+    const text = 'If this object splits traffic, set `route` to `nginx/NAME`, `skipper/NAME` or `apisixroute/NAME`.';
+    rows.push(...applyFieldMappings(spec, [['ingressRef routeRef', buildManualStepRow, text]]));
+  } else {
+    rows.push(...applyFieldMappings(spec, [['ingressRef routeRef', buildConvertedRow, '`route`']]));
+  }
+  if (provider !== 'knative') {
+    const service = getServiceNameAfterCutover(spec, provider);
+    rows.push(mapFieldToConfig(getSubfield(spec, 'service', 'name'), { service }));
+  }
+  return rows;
+};

@@ -38,6 +38,9 @@ const WEIGHT_FIELDS = 'stepWeight stepWeights maxWeight';
 export const readFlaggerIntervalMs = (analysis: SourceField): Ms =>
   Math.max(MIN_INTERVAL_MS, readFieldDuration(analysis, 'interval') ?? ONE_MINUTE_MS);
 
+const hasApprovalGate = (webhookTypes: readonly string[]): boolean =>
+  webhookTypes.some((type) => GATE_WEBHOOK_TYPES.includes(type));
+
 interface StepConversion {
   readonly steps: readonly Omit<ConvertedStep, 'approval'>[];
   readonly rows: readonly ConversionRow[];
@@ -79,9 +82,8 @@ const convertStepWeights = (analysis: SourceField): StepConversion => {
 const convertMatchConditions = (match: SourceField, provider: string): readonly ConversionRow[] => {
   const cohorts = listFieldItems(match).map((condition) => {
     const [header, ...otherHeaders] = listChildFields(getSubfield(condition, 'headers'));
-    return header === undefined || otherHeaders.length > 0 || listChildFields(condition).length > 1
-      ? null
-      : convertHeaderMatchToCohort(getFieldKey(header), header, provider === 'nginx');
+    if (header === undefined || otherHeaders.length > 0 || listChildFields(condition).length > 1) return null;
+    return convertHeaderMatchToCohort(getFieldKey(header), header, provider === 'nginx');
   });
   const chosenIndex = cohorts.findIndex((cohort) => cohort !== null);
   const text =
@@ -100,8 +102,9 @@ const convertIterationsToSteps = (analysis: SourceField, iterations: number, pro
   const text = hasCohort
     ? `Matched users get the canary for this many intervals. Then ${FALLBACK_WEIGHT_PERCENT}% of all traffic gets it for the same time, with analysis.`
     : `Flagger sent no general traffic to the canary. Now it gets ${FALLBACK_WEIGHT_PERCENT}% for this many intervals, and is compared with stable.`;
+  const weights = hasCohort ? [0, FALLBACK_WEIGHT_PERCENT] : [FALLBACK_WEIGHT_PERCENT];
   return {
-    steps: [...(hasCohort ? [0] : []), FALLBACK_WEIGHT_PERCENT].map((weight) => ({ weight, intervalMs })),
+    steps: weights.map((weight) => ({ weight, intervalMs })),
     rows: [
       buildChangedRow(getSubfield(analysis, 'iterations'), text),
       ...cohortRows,
@@ -139,16 +142,11 @@ const convertMirrorSettings = (analysis: SourceField, provider: string): readonl
  * Without a router, Flagger always runs blue-green. The converted release analyses metrics after the switch for as long
  * as Flagger did before it.
  */
-const convertBlueGreenSteps = (analysis: SourceField, gates: readonly string[]): readonly ConversionRow[] => {
+const convertBlueGreenSteps = (analysis: SourceField, webhookTypes: readonly string[]): readonly ConversionRow[] => {
   const durationMs =
     (readFieldNumber(analysis, 'iterations') || ITERATIONS_WITHOUT_ROUTER) * readFlaggerIntervalMs(analysis);
   return [
-    ...buildSelectorSwitchRows(
-      analysis,
-      durationMs,
-      durationMs,
-      gates.some((gate) => GATE_WEBHOOK_TYPES.includes(gate)),
-    ),
+    ...buildSelectorSwitchRows(analysis, durationMs, durationMs, hasApprovalGate(webhookTypes)),
     ...applyFieldMappings(analysis, [
       ['iterations', buildConvertedRow, 'The steps.'],
       [`${WEIGHT_FIELDS} match`, buildConvertedRow, 'Flagger also ignores this without a router.'],
@@ -158,7 +156,7 @@ const convertBlueGreenSteps = (analysis: SourceField, gates: readonly string[]):
 
 const convertRouterBasedSteps = (
   analysis: SourceField,
-  gates: readonly string[],
+  webhookTypes: readonly string[],
   provider: string,
 ): readonly ConversionRow[] => {
   const iterations = readFieldNumber(analysis, 'iterations') ?? 0;
@@ -167,16 +165,10 @@ const convertRouterBasedSteps = (
   const gatedSteps = steps.map((step, index) => ({
     ...step,
     approval:
-      gates.includes('confirm-traffic-increase') || (index === steps.length - 1 && gates.includes('confirm-promotion')),
+      webhookTypes.includes('confirm-traffic-increase') ||
+      (index === steps.length - 1 && webhookTypes.includes('confirm-promotion')),
   }));
-  return [
-    ...rows,
-    ...convertStepsToConfigRows(
-      analysis,
-      gatedSteps,
-      gates.some((gate) => GATE_WEBHOOK_TYPES.includes(gate)),
-    ),
-  ];
+  return [...rows, ...convertStepsToConfigRows(analysis, gatedSteps, hasApprovalGate(webhookTypes))];
 };
 
 const STICKY_NOTE =
@@ -191,16 +183,15 @@ const convertSessionAffinity = (affinity: SourceField, provider: string): readon
 };
 
 export const convertFlaggerSteps = (analysis: SourceField, provider: string): readonly ConversionRow[] => {
-  const gates = listFieldItems(getSubfield(analysis, 'webhooks')).map((hook) => readFieldText(hook, 'type'));
+  const webhookTypes = listFieldItems(getSubfield(analysis, 'webhooks')).map((hook) => readFieldText(hook, 'type'));
   const interval = getSubfield(analysis, 'interval');
-  return [
-    ...(provider === 'kubernetes'
-      ? convertBlueGreenSteps(analysis, gates)
-      : convertRouterBasedSteps(analysis, gates, provider)),
-    ...(isFieldSet(interval) && readFieldDuration(interval) !== null
-      ? [buildConvertedRow(interval, '`interval`')]
-      : []),
+  const rows: ConversionRow[] = [];
+  if (provider === 'kubernetes') rows.push(...convertBlueGreenSteps(analysis, webhookTypes));
+  else rows.push(...convertRouterBasedSteps(analysis, webhookTypes, provider));
+  if (readFieldDuration(interval) !== null) rows.push(buildConvertedRow(interval, '`interval`'));
+  rows.push(
     ...convertMirrorSettings(analysis, provider),
     ...convertSessionAffinity(getSubfield(analysis, 'sessionAffinity'), provider),
-  ];
+  );
+  return rows;
 };

@@ -1,4 +1,9 @@
-import { buildAddOperation, buildRemoveOperation, buildTestOperation } from '../../kube/objects/json-patch.ts';
+import {
+  buildAddOperation,
+  buildRemoveOperation,
+  buildTestOperation,
+  type PatchOperation,
+} from '../../kube/objects/json-patch.ts';
 import { DEPLOYMENT, POD, SERVICE } from '../../kube/objects/objects.ts';
 import { ok, problem } from '../../util/units.ts';
 import { matchesLabelSelector } from '../../workloads/deployment/read/selectors.ts';
@@ -59,7 +64,8 @@ import {
  * The script reads the pod template from the Rollout when it runs. The template may hold secrets, so it is not printed.
  */
 const buildCreateDeploymentCommands = ({ rollout, deployment }: ArgoCutoverState): readonly string[] => {
-  const [spec, strategy] = [getSpecField(rollout), getRolloutStrategy(rollout)];
+  const spec = getSpecField(rollout);
+  const strategy = getRolloutStrategy(rollout);
   const pickSetFields = (field: SourceField, ...keys: readonly string[]): object =>
     Object.fromEntries(
       keys
@@ -68,12 +74,11 @@ const buildCreateDeploymentCommands = ({ rollout, deployment }: ArgoCutoverState
         .map((subfield) => [getFieldKey(subfield), subfield.value]),
     );
   const rollingUpdate = pickSetFields(strategy, 'maxSurge', 'maxUnavailable');
+  const labels = getStableMetadataLabels(rollout);
   const extraSpec = {
     ...pickSetFields(spec, 'minReadySeconds', 'revisionHistoryLimit', 'progressDeadlineSeconds'),
     ...(Object.keys(rollingUpdate).length > 0 ? { strategy: { rollingUpdate } } : {}),
-    ...(Object.keys(getStableMetadataLabels(rollout)).length > 0
-      ? { template: { metadata: { labels: getStableMetadataLabels(rollout) } } }
-      : {}),
+    ...(Object.keys(labels).length > 0 ? { template: { metadata: { labels } } } : {}),
   };
   const manifest = [
     `${formatKubectlPrefix(rollout)} create -f - <<EOF`,
@@ -82,10 +87,9 @@ const buildCreateDeploymentCommands = ({ rollout, deployment }: ArgoCutoverState
     ` "template": ${formatLiveValueLookup(rollout, 'spec.template')}}}`,
     'EOF',
   ];
-  return [
-    manifest.join('\n'),
-    ...(Object.keys(extraSpec).length > 0 ? [formatKubectlPatch(deployment, { spec: extraSpec })] : []),
-  ];
+  const commands = [manifest.join('\n')];
+  if (Object.keys(extraSpec).length > 0) commands.push(formatKubectlPatch(deployment, { spec: extraSpec }));
+  return commands;
 };
 
 /**
@@ -105,15 +109,32 @@ const buildPatchAndWaitCommands = (rollout: SourceObject, operation: object): re
 const buildStartDeploymentCommands = (state: ArgoCutoverState): readonly string[] => {
   const { rollout, deployment, sources } = state;
   const isScaledDownByArgo = !['', 'never'].includes(readFieldText(getSpecField(rollout), 'workloadRef', 'scaleDown'));
-  return [
-    `replicas=${formatLiveValueLookup(rollout, 'status.replicas')}`,
-    ...(hasWorkloadRef(rollout) ? [] : buildCreateDeploymentCommands(state)),
-    ...(isScaledDownByArgo
-      ? buildPatchAndWaitCommands(rollout, buildAddOperation('/spec/workloadRef/scaleDown', 'never'))
-      : []),
+  const commands = [`replicas=${formatLiveValueLookup(rollout, 'status.replicas')}`];
+  if (!hasWorkloadRef(rollout)) commands.push(...buildCreateDeploymentCommands(state));
+  if (isScaledDownByArgo) {
+    commands.push(...buildPatchAndWaitCommands(rollout, buildAddOperation('/spec/workloadRef/scaleDown', 'never')));
+  }
+  commands.push(
     ...findWorkloadAutoscalers(deployment, sources).map(buildPinAutoscalerCommand),
     ...buildScaleAndWaitCommands(deployment),
-  ];
+  );
+  return commands;
+};
+
+/** Builds the commands that remove Argo's hash label from the subsets of a DestinationRule. */
+const buildUnpinSubsetsCommands = (destinationRule: SourceObject): readonly string[] => {
+  const operations: PatchOperation[] = [];
+  for (const subset of listFieldItems(getSubfield(getSpecField(destinationRule), 'subsets'))) {
+    const labels = getSubfield(subset, 'labels');
+    if (!isFieldSet(getSubfield(labels, ROLLOUTS_HASH_LABEL))) continue;
+    operations.push(
+      buildTestOperation(toFieldJsonPointer(getSubfield(subset, 'name')), readFieldText(subset, 'name')),
+      buildAddOperation(toFieldJsonPointer(labels), withoutRolloutsHashLabel(labels)),
+    );
+  }
+  if (operations.length === 0) return [];
+  // The script waits for the proxies, because a proxy with the old subset would not find any of the new pods.
+  return [formatKubectlPatch(destinationRule, operations), DRAIN_COMMAND];
 };
 
 const buildDetachRolloutCommands = ({
@@ -123,42 +144,24 @@ const buildDetachRolloutCommands = ({
   rerouted,
 }: ArgoCutoverState): readonly string[] => {
   const labels = getStableMetadataLabels(rollout);
-  const subsets =
-    destinationRule === null
-      ? []
-      : listFieldItems(getSubfield(getSpecField(destinationRule), 'subsets')).filter((subset) =>
-          isFieldSet(getSubfield(subset, 'labels', ROLLOUTS_HASH_LABEL)),
-        );
-  const subsetOperations = subsets.flatMap((subset) => [
-    buildTestOperation(toFieldJsonPointer(getSubfield(subset, 'name')), readFieldText(subset, 'name')),
-    buildAddOperation(
-      toFieldJsonPointer(getSubfield(subset, 'labels')),
-      withoutRolloutsHashLabel(getSubfield(subset, 'labels')),
-    ),
-  ]);
-  return [
-    ...buildPatchAndWaitCommands(
-      rollout,
-      buildAddOperation('/spec/strategy', {
-        canary: Object.keys(labels).length > 0 ? { stableMetadata: { labels } } : {},
-      }),
-    ),
-    ...services.filter(hasRolloutsHashSelector).map((service) =>
+  const strategy = { canary: Object.keys(labels).length > 0 ? { stableMetadata: { labels } } : {} };
+  const commands = [...buildPatchAndWaitCommands(rollout, buildAddOperation('/spec/strategy', strategy))];
+  for (const service of services.filter(hasRolloutsHashSelector)) {
+    commands.push(
       formatKubectlPatch(service, {
         metadata: { annotations: { [MANAGED_BY_ROLLOUTS_ANNOTATION]: null } },
         spec: { selector: { [ROLLOUTS_HASH_LABEL]: null } },
       }),
-    ),
-    // A TrafficSplit is owned by the Rollout, and would be garbage-collected with it.
-    ...rerouted
-      .filter(({ route }) => isSourceOwnedBy(route, rollout))
-      .map(({ route }) => formatKubectlPatch(route, [buildRemoveOperation('/metadata/ownerReferences')])),
-    ...buildRoutePatchCommands(rerouted),
-    // The script waits for the proxies, because a proxy with the old subset would not find any of the new pods.
-    ...(destinationRule === null || subsetOperations.length === 0
-      ? []
-      : [formatKubectlPatch(destinationRule, subsetOperations), DRAIN_COMMAND]),
-  ];
+    );
+  }
+  // A TrafficSplit is owned by the Rollout, and would be garbage-collected with it.
+  for (const { route } of rerouted) {
+    if (!isSourceOwnedBy(route, rollout)) continue;
+    commands.push(formatKubectlPatch(route, [buildRemoveOperation('/metadata/ownerReferences')]));
+  }
+  commands.push(...buildRoutePatchCommands(rerouted));
+  if (destinationRule !== null) commands.push(...buildUnpinSubsetsCommands(destinationRule));
+  return commands;
 };
 
 const buildDrainRolloutPodsCommands = ({ deployment, exclusiveServices }: ArgoCutoverState): readonly string[] => {
@@ -230,31 +233,30 @@ export const planArgoCutover = (rollout: SourceObject, context: MigrationContext
   const blocker = findArgoCutoverBlocker(state);
   if (blocker !== null) return problem(blocker);
   const { services, exclusiveServices, rerouted, deployment, unusedServices } = state;
-  const canary = readFieldText(getRolloutStrategy(rollout), 'canaryService');
-  const keptServiceNote = `The Service \`${canary}\` is kept, because its backend entry was not found in any route in this namespace. Delete it once nothing refers to it.`;
   const routes = selectNonEmptyRoutePatches(rerouted).map(({ route }) => route);
-  return ok({
-    before: [
-      ...buildSuspendSyncNotes([rollout, ...services, ...routes]),
-      ...services
-        .filter((service) => !exclusiveServices.includes(service))
-        .map(
-          (service) =>
-            `\`${formatSourceTitle(service)}\` also selects other pods and is left unchanged. The Rollout's pods leave it as in a rolling update.`,
-        ),
-    ],
-    moves: buildArgoCutoverSteps(state),
-    after: [
-      ...(canary === '' || unusedServices.length > 0
-        ? []
-        : [explainRemainingServiceReference(rerouted, canary) ?? keptServiceNote]),
-      `In your manifests, replace the Rollout with the Deployment \`${deployment.name}\`, including its \`replicas\`.`,
-      ...unusedServices.map((service) => `Remove \`${formatSourceTitle(service)}\` from your manifests.`),
-      ...[...routes, ...findWorkloadAutoscalers(rollout, state.sources)].map(
-        (source) => `Update \`${formatSourceTitle(source)}\` in your manifests to match the cluster.`,
-      ),
-    ],
-  });
+
+  const before = [...buildSuspendSyncNotes([rollout, ...services, ...routes])];
+  for (const service of services) {
+    if (exclusiveServices.includes(service)) continue;
+    before.push(
+      `\`${formatSourceTitle(service)}\` also selects other pods and is left unchanged. The Rollout's pods leave it as in a rolling update.`,
+    );
+  }
+
+  const after: string[] = [];
+  const canary = readFieldText(getRolloutStrategy(rollout), 'canaryService');
+  if (canary !== '' && unusedServices.length === 0) {
+    const keptServiceNote = `The Service \`${canary}\` is kept, because its backend entry was not found in any route in this namespace. Delete it once nothing refers to it.`;
+    after.push(explainRemainingServiceReference(rerouted, canary) ?? keptServiceNote);
+  }
+  after.push(
+    `In your manifests, replace the Rollout with the Deployment \`${deployment.name}\`, including its \`replicas\`.`,
+  );
+  for (const service of unusedServices) after.push(`Remove \`${formatSourceTitle(service)}\` from your manifests.`);
+  for (const source of [...routes, ...findWorkloadAutoscalers(rollout, state.sources)]) {
+    after.push(`Update \`${formatSourceTitle(source)}\` in your manifests to match the cluster.`);
+  }
+  return ok({ before, moves: buildArgoCutoverSteps(state), after });
 };
 
 // Argo Rollouts manages this label and this annotation. Source: argo-rollouts 9f8d111, service/service.go and
@@ -288,14 +290,11 @@ const withoutRolloutsHashLabel = ({ value }: SourceField): Labels =>
   Object.fromEntries(Object.entries(asStringMap(value)).filter(([key]) => key !== ROLLOUTS_HASH_LABEL));
 
 /** Returns the labels that Argo Rollouts adds to the stable or active pods. A Service may select by them. */
-const getStableMetadataLabels = (rollout: SourceObject): Labels =>
-  asStringMap(
-    getSubfield(
-      getRolloutStrategy(rollout),
-      getFieldKey(getRolloutStrategy(rollout)) === 'canary' ? 'stableMetadata' : 'activeMetadata',
-      'labels',
-    ).value,
-  );
+const getStableMetadataLabels = (rollout: SourceObject): Labels => {
+  const strategy = getRolloutStrategy(rollout);
+  const key = getFieldKey(strategy) === 'canary' ? 'stableMetadata' : 'activeMetadata';
+  return asStringMap(getSubfield(strategy, key, 'labels').value);
+};
 
 const isPodOfRollout = (pod: SourceObject, rollout: SourceObject): boolean => {
   const metadata = getSubfield(getRootField(pod), 'metadata');
@@ -323,9 +322,8 @@ const listPodsSelectedByService = (
     );
   const isPodTerminated = (pod: SourceObject): boolean =>
     ['Succeeded', 'Failed'].includes(readFieldText(getRootField(pod), 'status', 'phase'));
-  return listChildFields(selector).length === 0
-    ? []
-    : sources.filter((source) => isSourceOfKind(source, POD) && !isPodTerminated(source) && isPodSelected(source));
+  if (listChildFields(selector).length === 0) return [];
+  return sources.filter((source) => isSourceOfKind(source, POD) && !isPodTerminated(source) && isPodSelected(source));
 };
 
 const hasRolloutsHashSelector = (service: SourceObject): boolean =>
@@ -338,7 +336,8 @@ const findArgoCutoverBlocker = ({
   services,
   exclusiveServices,
 }: ArgoCutoverState): string | null => {
-  const [status, strategy] = [getSubfield(getRootField(rollout), 'status'), getRolloutStrategy(rollout)];
+  const status = getSubfield(getRootField(rollout), 'status');
+  const strategy = getRolloutStrategy(rollout);
   if (readFieldText(status, 'phase') === '')
     return 'The Rollout has no `status.phase`. Its controller is missing, or too old to report when it has released the Services.';
   if (
@@ -368,9 +367,9 @@ const findArgoCutoverBlocker = ({
   );
   if (overbroadService !== undefined)
     return `Only Argo's hash limits \`${formatSourceTitle(overbroadService)}\` to these pods. Give it a selector that matches only them, then rerun \`migrate\`.`;
-  return hasWorkloadRef(rollout) && Object.keys(getStableMetadataLabels(rollout)).length > 0
-    ? "Argo adds pod labels that the Deployment's pods would lack. Move them from the strategy to the pod template, release that change, then rerun `migrate`."
-    : null;
+  if (hasWorkloadRef(rollout) && Object.keys(getStableMetadataLabels(rollout)).length > 0)
+    return "Argo adds pod labels that the Deployment's pods would lack. Move them from the strategy to the pod template, release that change, then rerun `migrate`.";
+  return null;
 };
 
 const collectArgoCutoverState = (rollout: SourceObject, context: MigrationContext): ArgoCutoverState => {
@@ -406,6 +405,7 @@ const collectArgoCutoverState = (rollout: SourceObject, context: MigrationContex
   // it.
   const isRouteRead =
     selectNonEmptyRoutePatches(rerouted).length > 0 || routes.length < listRouteSources(context).length;
+  const hasRouter = isFieldSet(getSubfield(getRolloutStrategy(rollout), 'trafficRouting'));
   const isUnusedCanaryService = (source: SourceObject): boolean =>
     isSourceOfKind(source, SERVICE) &&
     source.name === canary &&
@@ -424,9 +424,6 @@ const collectArgoCutoverState = (rollout: SourceObject, context: MigrationContex
     ),
     destinationRule: rule,
     rerouted,
-    unusedServices:
-      isRouteRead || !isFieldSet(getSubfield(getRolloutStrategy(rollout), 'trafficRouting'))
-        ? sources.filter(isUnusedCanaryService)
-        : [],
+    unusedServices: isRouteRead || !hasRouter ? sources.filter(isUnusedCanaryService) : [],
   };
 };

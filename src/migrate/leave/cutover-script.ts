@@ -104,10 +104,11 @@ const KEDA_PAUSED_ANNOTATION = 'autoscaling.keda.sh/paused-replicas';
  * Pins the autoscaler to `$replicas`. The new pods are idle until they get traffic, so the autoscaler would otherwise
  * remove them just before it arrives.
  */
-export const buildPinAutoscalerCommand = (autoscaler: SourceObject): string =>
-  isSourceOfKind(autoscaler, SCALED_OBJECT)
-    ? formatKubectlCommand('annotate', autoscaler, '--overwrite', `${KEDA_PAUSED_ANNOTATION}="$replicas"`)
-    : formatPatchWithShellVariables(autoscaler, '{"spec":{"minReplicas":$replicas,"maxReplicas":$replicas}}');
+export const buildPinAutoscalerCommand = (autoscaler: SourceObject): string => {
+  if (isSourceOfKind(autoscaler, SCALED_OBJECT))
+    return formatKubectlCommand('annotate', autoscaler, '--overwrite', `${KEDA_PAUSED_ANNOTATION}="$replicas"`);
+  return formatPatchWithShellVariables(autoscaler, '{"spec":{"minReplicas":$replicas,"maxReplicas":$replicas}}');
+};
 
 /** Builds the commands that unpin the autoscaler, and give it the replica range of `rangeSource`. */
 export const buildRestoreAutoscalerCommands = (
@@ -117,19 +118,20 @@ export const buildRestoreAutoscalerCommands = (
   const isKeda = isSourceOfKind(autoscaler, SCALED_OBJECT);
   const keys = isKeda ? ['minReplicaCount', 'maxReplicaCount'] : ['minReplicas', 'maxReplicas'];
   const spec = Object.fromEntries(keys.map((key) => [key, readFieldNumber(getSpecField(rangeSource), key)]));
-  return [
-    formatKubectlPatch(autoscaler, { spec }),
-    ...(isKeda ? [formatKubectlCommand('annotate', autoscaler, `${KEDA_PAUSED_ANNOTATION}-`)] : []),
-  ];
+  const commands = [formatKubectlPatch(autoscaler, { spec })];
+  if (isKeda) commands.push(formatKubectlCommand('annotate', autoscaler, `${KEDA_PAUSED_ANNOTATION}-`));
+  return commands;
 };
 
 /** Syncing must be suspended, because a GitOps tool would recreate the Canary or Rollout during the cutover. */
 export const buildSuspendSyncNotes = (sources: readonly SourceObject[]): readonly string[] => {
-  const owners = sources.flatMap((source) => {
+  // Each tool gets one note. The sources are visited in reverse, so that the note names the first object that it manages.
+  const titlesByOwner = new Map<string, string>();
+  for (const source of sources.toReversed()) {
     const owner = findManagingTool(source.content as KubeObject, []);
-    return owner === null ? [] : [[describeManagingTool(owner), formatSourceTitle(source)] as const];
-  });
-  return [...new Map(owners.toReversed())].map(
+    if (owner !== null) titlesByOwner.set(describeManagingTool(owner), formatSourceTitle(source));
+  }
+  return [...titlesByOwner].map(
     ([owner, title]) =>
       `\`${title}\` is managed by ${owner}. Suspend syncing until your manifests match the cluster after the cutover.`,
   );

@@ -86,9 +86,8 @@ const findFlaggerCutoverBlocker = (
     readFieldNumber(status, 'canaryWeight')
   )
     return `A rollout is in progress (\`${readFieldText(status, 'phase')}\`). Rerun \`migrate\` when it has finished.`;
-  return serializeNormalizedPodSpec(target) === serializeNormalizedPodSpec(primary)
-    ? null
-    : `\`${formatSourceTitle(target)}\` differs from the serving pods, for example after a failed release. A cutover would send it all traffic. Revert it to match \`${primary.name}\`, then rerun \`migrate\`.`;
+  if (serializeNormalizedPodSpec(target) === serializeNormalizedPodSpec(primary)) return null;
+  return `\`${formatSourceTitle(target)}\` differs from the serving pods, for example after a failed release. A cutover would send it all traffic. Revert it to match \`${primary.name}\`, then rerun \`migrate\`.`;
 };
 
 /** Lists the ConfigMaps and Secrets that Flagger copies for the primary, as `configmap/NAME` and `secret/NAME`. */
@@ -112,13 +111,13 @@ const buildDeleteCanaryCommands = (canary: SourceObject): readonly string[] => {
   const allFinalizers = listFieldItems(getSubfield(getRootField(canary), 'metadata', 'finalizers')).map((finalizer) =>
     readFieldText(finalizer),
   );
-  const finalizers = allFinalizers.filter((finalizer) => finalizer !== FLAGGER_FINALIZER);
-  return [
-    ...(allFinalizers.includes(FLAGGER_FINALIZER)
-      ? [formatKubectlPatch(canary, { metadata: { finalizers }, spec: { revertOnDeletion: false } })]
-      : []),
-    formatKubectlCommand('delete', canary, '--cascade=orphan'),
-  ];
+  const commands: string[] = [];
+  if (allFinalizers.includes(FLAGGER_FINALIZER)) {
+    const finalizers = allFinalizers.filter((finalizer) => finalizer !== FLAGGER_FINALIZER);
+    commands.push(formatKubectlPatch(canary, { metadata: { finalizers }, spec: { revertOnDeletion: false } }));
+  }
+  commands.push(formatKubectlCommand('delete', canary, '--cascade=orphan'));
+  return commands;
 };
 
 /** Points the primary's Services at the target Deployment. The two Deployments' selectors differ in one label. */
@@ -171,10 +170,10 @@ const listUnsharedPrimaryConfigs = ({ canary, sources }: FlaggerCutoverState): r
 
 const buildFlaggerCutoverSteps = (state: FlaggerCutoverState): readonly CutoverStep[] => {
   const { canary, target, primary, sources, rerouted, unusedObjects } = state;
-  const [autoscalers, primaryAutoscalers] = [
-    findWorkloadAutoscalers(target, sources),
-    findWorkloadAutoscalers(primary, sources).filter((autoscaler) => isSourceOwnedBy(autoscaler, canary)),
-  ];
+  const autoscalers = findWorkloadAutoscalers(target, sources);
+  const primaryAutoscalers = findWorkloadAutoscalers(primary, sources).filter((autoscaler) =>
+    isSourceOwnedBy(autoscaler, canary),
+  );
   const guards = [target, ...selectNonEmptyRoutePatches(rerouted).map(({ route }) => route)].map((source) =>
     buildUnchangedGuardCommand(source, 'metadata.generation'),
   );
@@ -223,13 +222,28 @@ const buildFlaggerCutoverSteps = (state: FlaggerCutoverState): readonly CutoverS
   ];
 };
 
-const buildFlaggerCutoverPlan = (
-  objects: Pick<FlaggerCutoverState, 'canary' | 'target' | 'primary'>,
+/**
+ * Plans the cutover from a Flagger Canary to its target Deployment. `context` must contain only the Canary's namespace.
+ */
+export const planFlaggerCutover = (
+  canary: SourceObject,
   context: MigrationContext,
   provider: string,
 ): CutoverResult => {
-  const { canary, target, primary } = objects;
-  const [{ sources }, spec] = [context, getSpecField(canary)];
+  const { sources } = context;
+  const spec = getSpecField(canary);
+  if (PROVIDERS_WITHOUT_CUTOVER.includes(provider))
+    return problem(
+      `Cutover is not supported for the provider \`${provider}\`, which does not select pods through Services alone.`,
+    );
+  const targetName = readFieldText(spec, 'targetRef', 'name');
+  const target = findReferencedSource(sources, canary, DEPLOYMENT, targetName);
+  const primary = findReferencedSource(sources, canary, DEPLOYMENT, `${targetName}-primary`);
+  if (target === null || primary === null)
+    return problem('The target Deployment or its primary does not exist, so Flagger has not initialised this Canary.');
+  const blocker = findFlaggerCutoverBlocker(canary, target, primary);
+  if (blocker !== null) return problem(blocker);
+
   const rerouting = {
     from: `${getApexServiceName(spec)}-primary`,
     to: getServiceNameAfterCutover(spec, provider),
@@ -246,9 +260,10 @@ const buildFlaggerCutoverPlan = (
   // If no route was found, requests may reach the primary by an unknown path, so a cutover is unsafe.
   if (provider !== 'kubernetes' && canaryRoutes.length === 0 && selectNonEmptyRoutePatches(rerouted).length === 0)
     return problem(NO_ROUTE_REASON);
+
   const services = [rerouting.canary, rerouting.from].filter((name) => name !== rerouting.to);
   const unreferencedServices = services.filter((name) => explainRemainingServiceReference(rerouted, name) === null);
-  const spare = [
+  const unusedObjects = [
     ...canaryRoutes,
     ...sources.filter(
       (source) => isSourceOfKind(source, SERVICE, DESTINATION_RULE) && unreferencedServices.includes(source.name),
@@ -257,7 +272,7 @@ const buildFlaggerCutoverPlan = (
   const keptObjects = sources.filter(
     (source) =>
       isSourceOwnedBy(source, canary) &&
-      !spare.includes(source) &&
+      !unusedObjects.includes(source) &&
       (isSourceOfKind(source, SERVICE) || listRouteSources(context).includes(source)),
   );
   return ok({
@@ -265,7 +280,7 @@ const buildFlaggerCutoverPlan = (
       ...buildSuspendSyncNotes([canary, target]),
       `Find everything other than this namespace's routes that refers to \`${rerouting.from}\` or its label, such as clients, policies, PodDisruptionBudgets and monitors. Make it cover \`${target.name}\` too.`,
     ],
-    moves: buildFlaggerCutoverSteps({ canary, target, primary, sources, rerouted, unusedObjects: spare }),
+    moves: buildFlaggerCutoverSteps({ canary, target, primary, sources, rerouted, unusedObjects }),
     after: [
       ...services.flatMap((name) => explainRemainingServiceReference(rerouted, name) ?? []),
       'Remove the Canary from your manifests. Give the Deployment `replicas` or an autoscaler.',
@@ -275,27 +290,4 @@ const buildFlaggerCutoverPlan = (
       ),
     ],
   });
-};
-
-/**
- * Plans the cutover from a Flagger Canary to its target Deployment. `context` must contain only the Canary's namespace.
- */
-export const planFlaggerCutover = (
-  canary: SourceObject,
-  context: MigrationContext,
-  provider: string,
-): CutoverResult => {
-  const { sources } = context;
-  const spec = getSpecField(canary);
-  if (PROVIDERS_WITHOUT_CUTOVER.includes(provider))
-    return problem(
-      `Cutover is not supported for the provider \`${provider}\`, which does not select pods through Services alone.`,
-    );
-  const [target = null, primary = null] = ['', '-primary'].map((suffix) =>
-    findReferencedSource(sources, canary, DEPLOYMENT, `${readFieldText(spec, 'targetRef', 'name')}${suffix}`),
-  );
-  if (target === null || primary === null)
-    return problem('The target Deployment or its primary does not exist, so Flagger has not initialised this Canary.');
-  const blocker = findFlaggerCutoverBlocker(canary, target, primary);
-  return blocker === null ? buildFlaggerCutoverPlan({ canary, target, primary }, context, provider) : problem(blocker);
 };

@@ -58,28 +58,21 @@ const buildBackendPatchOperations = (
   const field = BACKEND_NAME_PATHS.map((path) => getSubfield(backend, ...path)).find(
     (candidate) => readFieldText(candidate) !== '',
   );
+  if (field === undefined || !['', 'Service'].includes(readFieldText(backend, 'kind'))) return [];
   const { namespace } = backend.source;
-  const service =
-    field === undefined
-      ? null
-      : parseServiceHost(readFieldText(field), readFieldText(backend, 'namespace') || (namespace ?? ''));
-  if (
-    field === undefined ||
-    service?.namespace !== namespace ||
-    !['', 'Service'].includes(readFieldText(backend, 'kind'))
-  )
-    return [];
+  const service = parseServiceHost(readFieldText(field), readFieldText(backend, 'namespace') || (namespace ?? ''));
+  if (service === null || service.namespace !== namespace) return [];
+
   const guard = buildTestOperation(toFieldJsonPointer(field), readFieldText(field));
   const isCanary =
     service.name === canary ||
     (service.name === from && readFieldText(backend, 'destination', 'subset') === canarySubset);
-  if (isCanary)
-    return isSoleBackend || (readFieldNumber(backend, 'weight') ?? 0) > 0
-      ? []
-      : [guard, buildRemoveOperation(toFieldJsonPointer(backend))];
-  return service.name === from && from !== to
-    ? [guard, buildAddOperation(toFieldJsonPointer(field), replaceServiceInHost(readFieldText(field), to))]
-    : [];
+  if (isCanary) {
+    if (isSoleBackend || (readFieldNumber(backend, 'weight') ?? 0) > 0) return [];
+    return [guard, buildRemoveOperation(toFieldJsonPointer(backend))];
+  }
+  if (service.name !== from || from === to) return [];
+  return [guard, buildAddOperation(toFieldJsonPointer(field), replaceServiceInHost(readFieldText(field), to))];
 };
 
 /**
@@ -133,7 +126,6 @@ export const explainRemainingServiceReference = (
     ].join();
     return text.split(/[^a-z0-9-]+/).includes(service);
   });
-  return referringPatch === undefined
-    ? null
-    : `The Service \`${service}\` is kept and points to the Deployment, because \`${formatSourceTitle(referringPatch.route)}\` still refers to it. Remove that reference, then delete the Service.`;
+  if (referringPatch === undefined) return null;
+  return `The Service \`${service}\` is kept and points to the Deployment, because \`${formatSourceTitle(referringPatch.route)}\` still refers to it. Remove that reference, then delete the Service.`;
 };

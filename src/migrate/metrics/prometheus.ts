@@ -1,12 +1,10 @@
-// Converts Prometheus metrics. The query's syntax tree shows whether its result is an error ratio, a total or a single
-// series.
 import { getRootExpressionNode } from '../../config/metrics/syntax.ts';
 import { formatBacktickList } from '../../config/text/words.ts';
 import { listSyntaxNodes, parseTreeWithPlaceholders } from '../../promql/tree.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { validateGeneratedConfig } from '../print/check.ts';
 import { mergeRowsIntoConfig } from '../print/merge-rows.ts';
-import { parseFiniteNumber, readFieldText, type SourceField } from '../read/field.ts';
+import { isFieldSet, isFieldTrue, parseFiniteNumber, readFieldText, type SourceField } from '../read/field.ts';
 import type { MigrationContext } from '../release.ts';
 import {
   buildChangedRow,
@@ -99,9 +97,8 @@ const parseRatioTerm = (node: QuerySyntaxNode | null, query: string): RatioTerm 
   const left = parseRatioTerm(first, query);
   if (NO_DATA_GUARD_PATTERN.test(query.slice(first.to, node.to).replaceAll(' ', ''))) return left;
   const right = parseRatioTerm(last, query);
-  return left === null || right === null
-    ? null
-    : combineRatioTerms(left, query.slice(first.to, last.from).trim(), right);
+  if (left === null || right === null) return null;
+  return combineRatioTerms(left, query.slice(first.to, last.from).trim(), right);
 };
 
 const NEGATED_OPERATORS: Readonly<Record<string, string>> = { '=': '!=', '!=': '=', '=~': '!~', '!~': '=~' };
@@ -115,17 +112,17 @@ export const formatPercentSetting = (percent: number): string => `${Number(perce
  * True if the series counts each request once. Histogram buckets are cumulative, so they need one fixed `le`, and sums
  * of seconds or bytes do not count requests.
  */
-const isRequestCounter = ({ metric, matchers }: Counter): boolean =>
-  metric.endsWith('_bucket')
-    ? matchers.some(({ label, operator }) => label === 'le' && operator === '=')
-    : !/_(?:sum|(?:seconds|bytes)_total)$/.test(metric);
+const isRequestCounter = ({ metric, matchers }: Counter): boolean => {
+  if (metric.endsWith('_bucket')) return matchers.some(({ label, operator }) => label === 'le' && operator === '=');
+  return !/_(?:sum|(?:seconds|bytes)_total)$/.test(metric);
+};
 
 /**
  * Converts a threshold on an error or success ratio of one counter to `requests`, `failures` and `ceiling`. Returns
  * null for any other query.
  */
 export const convertRatioToErrorCounters = (query: string, { min, max }: ThresholdRange): ConfigValues | null => {
-  const term = parseRatioTerm(getRootExpressionNode(parseTreeWithPlaceholders(query).top), query);
+  const term = parseRatioTerm(parseRootExpression(query), query);
   if (term?.part === undefined || term.all === undefined || !isRequestCounter(term.all)) return null;
   const { part, all, offset, scale } = term;
   const hasMatcher = ({ matchers }: Counter, matcher: SourceLabelMatcher): boolean =>
@@ -143,7 +140,8 @@ export const convertRatioToErrorCounters = (query: string, { min, max }: Thresho
   )
     return null;
   const ratioBounds = [min ?? -Infinity, max ?? Infinity].map((limit) => (limit - offset) / scale);
-  const [minRatio, maxRatio] = [Math.min(...ratioBounds), Math.max(...ratioBounds)];
+  const minRatio = Math.min(...ratioBounds);
+  const maxRatio = Math.max(...ratioBounds);
   const buildCounterConfig = (failures: readonly SourceLabelMatcher[], ceiling: number): ConfigValues => ({
     requests: formatSeriesSelector(all.metric, all.matchers),
     failures: formatSeriesSelector(all.metric, failures),
@@ -188,7 +186,8 @@ const isSingleSeriesExpression = (
     if (modifier === null) return !['topk', 'bottomk', 'count_values'].includes(name);
     const fixedLabels = listLabelMatcherNodes(node)
       .map((matcherNode) => parseLabelMatcherNode(matcherNode, query))
-      .flatMap(({ label, operator }) => (operator === '=' ? [label] : []));
+      .filter(({ operator }) => operator === '=')
+      .map(({ label }) => label);
     const labels = modifier.getChild('GroupingLabels')?.getChildren('LabelName') ?? [];
     return (
       getFunctionName(modifier, query) === 'by' &&
@@ -300,16 +299,16 @@ const MINIMUM_ON_TOTAL_REASON =
 const aggregateToSingleSeries = (query: string, { limits, series }: ThresholdMetric): readonly ConfigValues[] => {
   const { min, max } = limits;
   const [maxAggregator, minAggregator] = series === 'any' ? ['min', 'max'] : ['max', 'min'];
-  return [
-    ...(min === undefined ? [] : [{ query: `${minAggregator}(${query})`, min }]),
-    ...(max === undefined ? [] : [{ query: `${maxAggregator}(${query})`, max }]),
-  ];
+  const metrics: ConfigValues[] = [];
+  if (min !== undefined) metrics.push({ query: `${minAggregator}(${query})`, min });
+  if (max !== undefined) metrics.push({ query: `${maxAggregator}(${query})`, max });
+  return metrics;
 };
 
 const withOriginalRangeIfNeeded = (query: string, range: string | undefined): string =>
   range !== undefined && isRangeSensitiveQuery(query) ? query.replaceAll('{{window}}', range) : query;
 
-const convertToQueryMetric = (sourceQuery: string, metric: ThresholdMetric): readonly ConversionRow[] => {
+const convertToQueryMetric = (sourceQuery: string, metric: ThresholdMetric): ConversionRow => {
   const { name, field, limits, pace, range, series } = metric;
   const query = withOriginalRangeIfNeeded(sourceQuery, range);
   const isSingleSeries = isSingleSeriesQuery(query) || Object.keys(limits).length === 0;
@@ -320,13 +319,10 @@ const convertToQueryMetric = (sourceQuery: string, metric: ThresholdMetric): rea
     ...pace,
     ...buildDryRunConfig(metric),
   }));
+  if (isSingleSeries || series !== undefined) return buildConvertedRow(field, '`query`', { metrics });
   const severalSeriesNote =
     'The query may return several series, and the controller read only one. Now every series must meet the threshold. Narrow the selector if you need only one.';
-  return [
-    isSingleSeries || series !== undefined
-      ? buildConvertedRow(field, '`query`', { metrics })
-      : buildChangedRow(field, severalSeriesNote, { metrics }),
-  ];
+  return buildChangedRow(field, severalSeriesNote, { metrics });
 };
 
 const stripParentheses = (node: QuerySyntaxNode | null): QuerySyntaxNode | null =>
@@ -350,7 +346,9 @@ const convertCanaryToStableRatio = (
   const mergedQuery = mergeCanaryAndStableQueries(canary, stable, names);
   if (mergedQuery === null || isTrafficDependentTotal(mergedQuery.query) || !isSingleSeriesQuery(mergedQuery.query))
     return null;
-  if ((min ?? max) === undefined || (min !== undefined && (min <= 0 || min >= 1)) || (max ?? 2) <= 1) return null;
+  if (min === undefined && max === undefined) return null;
+  if (min !== undefined && (min <= 0 || min >= 1)) return null;
+  if (max !== undefined && max <= 1) return null;
   const keys = {
     ...(min === undefined ? {} : { 'max-decrease': formatPercentSetting(100 * (1 - min)) }),
     ...(max === undefined ? {} : { 'max-increase': formatPercentSetting(100 * (max - 1)) }),
@@ -386,20 +384,21 @@ export const convertPrometheusMetric = (
     return problem(MINIMUM_ON_TOTAL_REASON);
   if (series === 'any' && Object.keys(limits).length > 1 && !isSingleSeriesQuery(query))
     return problem('it passes if any series is within a range. Rewrite the query to return one value');
+
+  const rows: ConversionRow[] = [];
   const counterConfig = convertRatioToErrorCounters(query, limits);
-  const metrics = [{ name, language: 'promql', ...counterConfig, ...buildDryRunConfig(metric) }];
-  const relabelNote = `The query now selects each version by pod or workload instead of ${formatBacktickList(replaced)}. The plan checks that your series have that label.`;
-  const rows = [
-    ...(counterConfig === null
-      ? convertToQueryMetric(query, metric)
-      : [
-          buildChangedRow(field, `Converted to \`requests\` and \`failures\`. ${COMPARED_WITH_STABLE_NOTE}`, {
-            metrics,
-          }),
-        ]),
-    ...(replaced.length > 0 ? [buildChangedRow(field, relabelNote)] : []),
-    ...(wasWider ? [buildChangedRow(field, NARROWED_TO_CANARY_NOTE)] : []),
-  ];
+  if (counterConfig === null) {
+    rows.push(convertToQueryMetric(query, metric));
+  } else {
+    const metrics = [{ name, language: 'promql', ...counterConfig, ...buildDryRunConfig(metric) }];
+    const text = `Converted to \`requests\` and \`failures\`. ${COMPARED_WITH_STABLE_NOTE}`;
+    rows.push(buildChangedRow(field, text, { metrics }));
+  }
+  if (replaced.length > 0) {
+    const text = `The query now selects each version by pod or workload instead of ${formatBacktickList(replaced)}. The plan checks that your series have that label.`;
+    rows.push(buildChangedRow(field, text));
+  }
+  if (wasWider) rows.push(buildChangedRow(field, NARROWED_TO_CANARY_NOTE));
   return validateConvertedMetric(rows, conversionContext);
 };
 
@@ -444,7 +443,12 @@ export const buildPrometheusHeadersRow = (field: SourceField): ConversionRow => 
   inputs: { 'prometheus-headers': toActionsExpression('secrets.PROMETHEUS_HEADERS') },
 });
 
-export const TLS_VERIFICATION_NOTE = 'TLS certificates are always verified. Put a private CA in `prometheus-ca`.';
+/** Converts the setting that disables TLS verification for Prometheus, which has no equivalent here. */
+export const convertSkipTlsVerification = (field: SourceField): readonly ConversionRow[] => {
+  if (!isFieldSet(field)) return [];
+  if (!isFieldTrue(field)) return [buildConvertedRow(field, 'Disabled.')];
+  return [buildManualStepRow(field, 'TLS certificates are always verified. Put a private CA in `prometheus-ca`.')];
+};
 
 /**
  * Adds `preset: auto` if no metric could be converted, so that a release does not lose its analysis. `address` is the
@@ -460,9 +464,7 @@ export const withFallbackPreset = (
   const text =
     'No metrics could be converted. `preset: auto` is used instead, which analyses standard error rate and latency metrics.';
   const hasAddress = 'prometheus' in config || 'prometheus' in inputs;
-  const fallbackRows = [
-    buildManualStepRow(field, text, { metrics: [{ preset: 'auto' }] }),
-    ...(hasAddress ? [] : [convertPrometheusAddress(field, address)]),
-  ];
+  const fallbackRows = [buildManualStepRow(field, text, { metrics: [{ preset: 'auto' }] })];
+  if (!hasAddress) fallbackRows.push(convertPrometheusAddress(field, address));
   return [...rows, ...fallbackRows.map(markRowAsRemark)];
 };

@@ -16,7 +16,6 @@ export const substituteTemplateVariables = (
     return value ?? placeholder;
   });
   const [first] = unresolved;
-  return first === undefined
-    ? ok(result)
-    : problem(`${quoteUserValue(first)} is a secret or has no value in the sources`);
+  if (first !== undefined) return problem(`${quoteUserValue(first)} is a secret or has no value in the sources`);
+  return ok(result);
 };

@@ -6,6 +6,7 @@ import { getOwnProperty, type SourceField } from '../read/field.ts';
 import {
   buildChangedRow,
   buildManualStepRow,
+  type ConversionRow,
   markRowAsRemark,
   type StepInputValues,
   toActionsExpression,
@@ -101,11 +102,13 @@ const UNSUPPORTED_PROVIDER_ADVICE: Readonly<Record<string, string>> = {
 };
 
 /** Returns the reason why this provider's queries cannot be converted, or null if they can. */
-export const explainUnsupportedProvider = (type: string): string | null =>
-  getOwnProperty(VENDOR_CONVERTERS, type.toLowerCase()) === undefined
-    ? (getOwnProperty(UNSUPPORTED_PROVIDER_ADVICE, type.toLowerCase()) ??
-      `the provider \`${type}\` is not supported. Keep the controller if you need it`)
-    : null;
+export const explainUnsupportedProvider = (type: string): string | null => {
+  if (getOwnProperty(VENDOR_CONVERTERS, type.toLowerCase()) !== undefined) return null;
+  return (
+    getOwnProperty(UNSUPPORTED_PROVIDER_ADVICE, type.toLowerCase()) ??
+    `the provider \`${type}\` is not supported. Keep the controller if you need it`
+  );
+};
 
 /**
  * Replaces Deployment and Service names with placeholders, as in `kube_deployment:checkout`, `deploymentName =
@@ -117,15 +120,14 @@ const insertVersionPlaceholders = (
   { deployment, services, byPods }: CanaryIdentifiers,
 ): string => {
   const replaceName = (text: string, key: string, name: string, placeholder: string): string => {
+    if (!isDnsSubdomain(name)) return text;
     const prefixPattern = store === 'graphite' ? String.raw`\.` : `(?:${key})(?:[._]?name)?["'\`]? ?[:=,] ?["']?`;
-    return isDnsSubdomain(name)
-      ? text.replace(new RegExp(`(${prefixPattern})${name}(?![\\w*-])`, 'gi'), `$1${placeholder}`)
-      : text;
+    return text.replace(new RegExp(`(${prefixPattern})${name}(?![\\w*-])`, 'gi'), `$1${placeholder}`);
   };
-  return (byPods ? [] : services).reduce(
-    (text, name) => replaceName(text, '(?:kube|destination)_service', name, '{{service}}'),
-    replaceName(query, 'workload|deployment', deployment, '{{deployment}}'),
-  );
+  let result = replaceName(query, 'workload|deployment', deployment, '{{deployment}}');
+  if (byPods) return result;
+  for (const service of services) result = replaceName(result, '(?:kube|destination)_service', service, '{{service}}');
+  return result;
 };
 
 export const convertVendorMetric = (
@@ -163,21 +165,11 @@ export const convertVendorMetric = (
     metric.query.includes(name),
   );
   const wasWider = !selectsCanary && (isShared === true || !query.includes('{{deployment}}'));
-  return validateConvertedMetric(
-    [
-      { ...buildChangedRow(metric.field, text, { metrics }), inputs },
-      ...(wasWider ? [buildChangedRow(metric.field, NARROWED_TO_CANARY_NOTE)] : []),
-      ...(secrets.length === 0
-        ? []
-        : [
-            markRowAsRemark(
-              buildManualStepRow(
-                provider.field,
-                `Create the secrets ${formatBacktickList(secrets)}.${vendor.note ?? ''}`,
-              ),
-            ),
-          ]),
-    ],
-    conversionContext,
-  );
+  const rows: ConversionRow[] = [{ ...buildChangedRow(metric.field, text, { metrics }), inputs }];
+  if (wasWider) rows.push(buildChangedRow(metric.field, NARROWED_TO_CANARY_NOTE));
+  if (secrets.length > 0) {
+    const secretsNote = `Create the secrets ${formatBacktickList(secrets)}.${vendor.note ?? ''}`;
+    rows.push(markRowAsRemark(buildManualStepRow(provider.field, secretsNote)));
+  }
+  return validateConvertedMetric(rows, conversionContext);
 };

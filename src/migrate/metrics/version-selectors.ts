@@ -79,9 +79,8 @@ const replaceNameInLabelValue = (value: string, name: string, replacement: strin
     ...value.matchAll(new RegExp(`(?<![a-z0-9{])${name}${suffix}(?![a-z0-9}]|-(?!http|grpc)[a-z])`, 'g')),
   ];
   const match = value.startsWith(`${name}.`) ? matches[0] : matches.at(-1);
-  return match === undefined
-    ? null
-    : `${value.slice(0, match.index)}${replacement}${value.slice(match.index + match[0].length)}`;
+  if (match === undefined) return null;
+  return `${value.slice(0, match.index)}${replacement}${value.slice(match.index + match[0].length)}`;
 };
 
 /**
@@ -226,11 +225,11 @@ export const rewriteQueryForEitherVersion = (
   });
   if (text.includes(STABLE_HASH_PLACEHOLDER) || selectsStableSeries(matchers, names))
     return problem(READS_STABLE_REASON);
-  const query = matchers.reduceRight(
-    (rest, { node, replacement }) =>
-      replacement === null ? rest : `${rest.slice(0, node.from)}${replacement}${rest.slice(node.to)}`,
-    text,
-  );
+  // Matchers are replaced starting from the last, so that the positions of the earlier ones stay valid.
+  let query = text;
+  for (const { node, replacement } of matchers.toReversed()) {
+    if (replacement !== null) query = `${query.slice(0, node.from)}${replacement}${query.slice(node.to)}`;
+  }
   const replacedLabels = new Set(
     matchers
       .filter(({ label, replacement }) => replacement?.startsWith(`${label}=`) === false)
@@ -239,10 +238,12 @@ export const rewriteQueryForEitherVersion = (
   const wasWider = !matchers.some((matcher) => selectsOnlyCanary(matcher, names));
   if (hasPerVersionPlaceholder(query) && !query.includes(CANARY_HASH_PLACEHOLDER))
     return ok({ query, replaced: [...replacedLabels], wasWider });
+  if (query.includes('nginx_ingress'))
+    return problem(
+      'ingress-nginx labels canary and stable differently, so one query cannot cover both. Use `preset: nginx`',
+    );
   return problem(
-    query.includes('nginx_ingress')
-      ? 'ingress-nginx labels canary and stable differently, so one query cannot cover both. Use `preset: nginx`'
-      : `${NO_VERSION_LABEL_REASON}. If the app exports these series, add \`pod=~"{{pods}}"\` to each selector`,
+    `${NO_VERSION_LABEL_REASON}. If the app exports these series, add \`pod=~"{{pods}}"\` to each selector`,
   );
 };
 
@@ -259,14 +260,14 @@ export const mergeCanaryAndStableQueries = (
   if (!canaryQuery.ok || canaryQuery.value.wasWider) return null;
   const stableAsCanary = [
     stable.replaceAll(STABLE_HASH_PLACEHOLDER, CANARY_HASH_PLACEHOLDER),
-    ...['', '-canary'].map((suffix) => stable.replaceAll('-primary', suffix)),
-    ...[names.stableService ?? '']
-      .filter(Boolean)
-      .map((name) => stable.replaceAll(`"${name}"`, `"${names.canaryService}"`)),
+    stable.replaceAll('-primary', ''),
+    stable.replaceAll('-primary', '-canary'),
   ];
-  return stableAsCanary.some(
+  if (names.stableService) {
+    stableAsCanary.push(stable.replaceAll(`"${names.stableService}"`, `"${names.canaryService}"`));
+  }
+  const isSameQuery = stableAsCanary.some(
     (candidate) => candidate !== stable && compactQueryWhitespace(candidate) === compactQueryWhitespace(canary),
-  )
-    ? canaryQuery.value
-    : null;
+  );
+  return isSameQuery ? canaryQuery.value : null;
 };

@@ -71,11 +71,12 @@ export const buildMigrationFiles = (
     ...inputs,
     kubeconfig: toActionsExpression('secrets.KUBECONFIG'),
   };
-  return [
+  const files = [
     { path, text: formatConfigAsYaml(config) },
     { path: `.github/workflows/release-${name}.yml`, text: formatReleaseWorkflow(stepInputs, naming) },
-    ...(hasRollback
-      ? [{ path: `.github/workflows/rollback-${name}.yml`, text: formatRollbackWorkflow(stepInputs, naming) }]
-      : []),
   ];
+  if (hasRollback) {
+    files.push({ path: `.github/workflows/rollback-${name}.yml`, text: formatRollbackWorkflow(stepInputs, naming) });
+  }
+  return files;
 };

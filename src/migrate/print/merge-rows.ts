@@ -82,10 +82,11 @@ const mergeSettings = (settingsList: readonly ConfigValues[]): ConfigValues => {
 };
 
 /** A metric's `language` is only needed if `store` is set. */
-const withoutMetricLanguage = (config: ConfigValues): ConfigValues =>
-  'metrics' in config
-    ? { ...config, metrics: (config['metrics'] as readonly ConfigValues[]).map(({ language: _, ...metric }) => metric) }
-    : config;
+const withoutMetricLanguage = (config: ConfigValues): ConfigValues => {
+  if (!('metrics' in config)) return config;
+  const metrics = config['metrics'] as readonly ConfigValues[];
+  return { ...config, metrics: metrics.map(({ language: _, ...metric }) => metric) };
+};
 
 export const mergeRowsIntoConfig = (rows: readonly ConversionRow[]): NonNullable<ValidatedRows['keys']> => {
   const config = mergeSettings(rows.map((row) => row.config ?? {}));
@@ -96,9 +97,8 @@ export const mergeRowsIntoConfig = (rows: readonly ConversionRow[]): NonNullable
   // credentials are sent.
   const sendsCredentials =
     typeof prometheus === 'string' && Object.keys(inputs).some((key) => key.startsWith('prometheus-'));
-  return sendsCredentials
-    ? { config: rest, inputs: mergeSettings([inputs, { prometheus }]) as StepInputValues }
-    : { config: fullConfig, inputs };
+  if (!sendsCredentials) return { config: fullConfig, inputs };
+  return { config: rest, inputs: mergeSettings([inputs, { prometheus }]) as StepInputValues };
 };
 
 const getFindingSettingName = ({ at: { file, path } }: ConfigFinding): string =>
@@ -130,7 +130,6 @@ export const mergeAndValidateRows = (
   if (!rows.some(setsInvalidKey))
     return { rows: [...rows, ...rows.slice(0, 1).map((row) => toManualStepRow(row, text))], keys: null, warnings: [] };
   const remainingRows = rows.map((row) => (setsInvalidKey(row) ? toManualStepRow(row, `Not converted. ${text}`) : row));
-  return ESSENTIAL_SETTINGS.includes(key)
-    ? { rows: remainingRows, keys: null, warnings: [] }
-    : mergeAndValidateRows(remainingRows, catalogue);
+  if (ESSENTIAL_SETTINGS.includes(key)) return { rows: remainingRows, keys: null, warnings: [] };
+  return mergeAndValidateRows(remainingRows, catalogue);
 };

@@ -37,7 +37,7 @@ const formatRowLocation = ({ field }: ConversionRow): string =>
 const groupRowsByNote = (
   rows: readonly ConversionRow[],
   fate: ConversionStatus,
-): readonly (readonly [said: string, places: readonly string[]])[] => {
+): readonly (readonly [note: string, places: readonly string[]])[] => {
   const locationsWithNotes = new Set(
     fate === 'carried' ? rows.filter((row) => row.fate !== fate).map(formatRowLocation) : [],
   );
@@ -50,27 +50,31 @@ const groupRowsByNote = (
   ]);
 };
 
+/** Renders the rows of one status as a table, or as indented lines for the log. Returns null if there are none. */
+const renderRowsWithStatus = (
+  rows: readonly ConversionRow[],
+  fate: ConversionStatus,
+  isForLog: boolean,
+): string | null => {
+  const groups = groupRowsByNote(rows, fate);
+  if (groups.length === 0) return null;
+  if (isForLog) return groups.map(([note, places]) => `${places.join('\n')}\n    ${toMarkdownProse(note)}`).join('\n');
+  return formatMarkdownTable([
+    ['Source', 'Notes'],
+    ...groups.map(([note, places]) => [places.join('<br>'), toMarkdownProse(note)]),
+  ]);
+};
+
 const renderConversionTables = ({ rows }: ConvertedRelease, isForLog: boolean): readonly string[] => {
-  const renderRowsWithStatus = (fate: ConversionStatus): readonly string[] => {
-    const groups = groupRowsByNote(rows, fate);
-    if (groups.length === 0) return [];
-    if (isForLog)
-      return [groups.map(([note, places]) => `${places.join('\n')}\n    ${toMarkdownProse(note)}`).join('\n')];
-    return [
-      formatMarkdownTable([
-        ['Source', 'Notes'],
-        ...groups.map(([note, places]) => [places.join('<br>'), toMarkdownProse(note)]),
-      ]),
-    ];
-  };
-  return [
-    ...SECTION_TITLES.flatMap(([fate, title]) =>
-      renderRowsWithStatus(fate).flatMap((block) => [`#### ${title}`, block]),
-    ),
-    ...(isForLog ? [] : renderRowsWithStatus('carried')).map(
-      (block) => `<details><summary>Converted</summary>\n\n${block}\n\n</details>`,
-    ),
-  ];
+  const blocks: string[] = [];
+  for (const [fate, title] of SECTION_TITLES) {
+    const table = renderRowsWithStatus(rows, fate, isForLog);
+    if (table !== null) blocks.push(`#### ${title}`, table);
+  }
+  if (isForLog) return blocks;
+  const convertedTable = renderRowsWithStatus(rows, 'carried', isForLog);
+  if (convertedTable !== null) blocks.push(`<details><summary>Converted</summary>\n\n${convertedTable}\n\n</details>`);
+  return blocks;
 };
 
 const renderCutoverSection = (migration: ConvertedRelease): readonly string[] => {
@@ -96,14 +100,14 @@ const renderCutoverSection = (migration: ConvertedRelease): readonly string[] =>
 
 const renderConvertedRelease = (migration: ConvertedRelease, isForLog: boolean): string => {
   const { name, tool, field, files, warnings } = migration;
-  return [
+  const blocks = [
     `### ${toMarkdownInlineCode(name)} from ${tool}, ${toMarkdownInlineCode(formatFieldLocation(field))}`,
-    ...(files.length === 0 ? ['⛔ This release cannot be converted as it is.'] : []),
-    ...files.flatMap((file) => [toMarkdownInlineCode(file.path), toMarkdownCodeBlock(file.text, 'yaml')]),
-    ...warnings.map((warning) => `⚠️ ${toMarkdownProse(warning)}`),
-    ...renderConversionTables(migration, isForLog),
-    ...renderCutoverSection(migration),
-  ].join('\n\n');
+  ];
+  if (files.length === 0) blocks.push('⛔ This release cannot be converted as it is.');
+  for (const file of files) blocks.push(toMarkdownInlineCode(file.path), toMarkdownCodeBlock(file.text, 'yaml'));
+  for (const warning of warnings) blocks.push(`⚠️ ${toMarkdownProse(warning)}`);
+  blocks.push(...renderConversionTables(migration, isForLog), ...renderCutoverSection(migration));
+  return blocks.join('\n\n');
 };
 
 const formatCountWithNoun = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? '' : 's'}`;
@@ -120,33 +124,33 @@ const redactCredentials = (block: string): string => createSecretFragmentRedacto
 
 const renderMigrationReportBlocks = (translation: MigrationResult, isForLog: boolean): readonly string[] => {
   const { migrations, skipped } = translation;
-  return [
-    `⚪ **${formatMigrationHeadline(translation)}**`,
-    ...migrations.map((migration) => renderConvertedRelease(migration, isForLog)),
-    ...(skipped.length === 0
-      ? []
-      : [
-          `### Not converted\n\n${skipped.map(({ place, why }) => `- ${toMarkdownInlineCode(place)}: ${toMarkdownProse(why)}`).join('\n')}`,
-        ]),
-    ...(migrations.some(needsControllerCutover)
-      ? [`### Without a controller\n\n${formatBulletList(WITHOUT_CONTROLLER_NOTES)}`]
-      : []),
-  ].map(redactCredentials);
+  const blocks = [`⚪ **${formatMigrationHeadline(translation)}**`];
+  for (const migration of migrations) blocks.push(renderConvertedRelease(migration, isForLog));
+  if (skipped.length > 0) {
+    const lines = skipped.map(({ place, why }) => `- ${toMarkdownInlineCode(place)}: ${toMarkdownProse(why)}`);
+    blocks.push(`### Not converted\n\n${lines.join('\n')}`);
+  }
+  if (migrations.some(needsControllerCutover)) {
+    blocks.push(`### Without a controller\n\n${formatBulletList(WITHOUT_CONTROLLER_NOTES)}`);
+  }
+  return blocks.map(redactCredentials);
 };
 
 /** Renders as many whole releases as fit into the job summary's size limit. */
 export const renderMigrationSummary = (translation: MigrationResult): string => {
-  const blocks = renderMigrationReportBlocks(translation, false);
+  const blocks: string[] = [];
   let remainingSize = SUMMARY_SIZE_LIMIT.maximum;
-  const fittingBlocks = blocks.filter((block) => {
+  for (const block of renderMigrationReportBlocks(translation, false)) {
     remainingSize -= SUMMARY_SIZE_LIMIT.size(block);
-    return remainingSize >= 0;
-  });
-  const truncationNotice =
-    fittingBlocks.length < blocks.length
-      ? ['⚠️ The rest exceeds the job summary limit and is in the log. Set `deployment` to convert one release.']
-      : [];
-  return `${[...fittingBlocks, ...truncationNotice].join('\n\n')}\n`;
+    if (remainingSize < 0) {
+      blocks.push(
+        '⚠️ The rest exceeds the job summary limit and is in the log. Set `deployment` to convert one release.',
+      );
+      break;
+    }
+    blocks.push(block);
+  }
+  return `${blocks.join('\n\n')}\n`;
 };
 
 /** Renders the migration report as Markdown without tables, whose rows would be too wide for a console. */

@@ -62,9 +62,8 @@ const createKindLister =
         };
         if (apiVersion === undefined) return emptyListing;
         const response = await cluster.list(createListRef({ ...kind, apiVersion }, namespace, labels), signal);
-        return response.kind === 'ok'
-          ? { ...emptyListing, sources: response.value.map((object) => createSourceObject(object)) }
-          : { ...emptyListing, problem: response };
+        if (response.kind !== 'ok') return { ...emptyListing, problem: response };
+        return { ...emptyListing, sources: response.value.map((object) => createSourceObject(object)) };
       }),
     );
 
@@ -83,10 +82,13 @@ const listReferencedNamespaces = (canary: SourceObject): readonly string[] => {
 const flattenListedSources = (listings: readonly KindListing[]): readonly SourceObject[] =>
   listings.flatMap(({ sources }) => sources);
 
-const describeFailedListings = (listings: readonly KindListing[]): readonly SkippedSource[] =>
-  listings.flatMap(({ resource, problem }) =>
-    problem === null ? [] : [{ place: resource, why: `Could not be listed: ${problem.message}` }],
-  );
+const describeFailedListings = (listings: readonly KindListing[]): readonly SkippedSource[] => {
+  const skipped: SkippedSource[] = [];
+  for (const { resource, problem } of listings) {
+    if (problem !== null) skipped.push({ place: resource, why: `Could not be listed: ${problem.message}` });
+  }
+  return skipped;
+};
 
 /** Namespaces are read one at a time, because a cluster may have hundreds. */
 const readRelatedObjects = async (
@@ -94,18 +96,20 @@ const readRelatedObjects = async (
   routes: readonly ResourceKind[],
   list: ListKinds,
 ): Promise<MigrationSources> => {
-  const [canaries, rollouts] = [
-    releases.filter((release) => isSourceOfKind(release, FLAGGER_CANARY_KIND)),
-    releases.filter((release) => isSourceOfKind(release, ARGO_ROLLOUT_KIND)),
-  ];
-  const templates = [...(rollouts.length > 0 ? await list([CLUSTER_ANALYSIS_TEMPLATE_KIND], '') : [])];
+  const canaries = releases.filter((release) => isSourceOfKind(release, FLAGGER_CANARY_KIND));
+  const rollouts = releases.filter((release) => isSourceOfKind(release, ARGO_ROLLOUT_KIND));
+  const templates: KindListing[] = [];
   const cutoverListings: KindListing[] = [];
+  if (rollouts.length > 0) templates.push(...(await list([CLUSTER_ANALYSIS_TEMPLATE_KIND], '')));
   for (const namespace of new Set(canaries.flatMap(listReferencedNamespaces)))
     templates.push(...(await list(FLAGGER_REFERENCED_KINDS, namespace)));
   for (const namespace of new Set(releases.map((release) => release.namespace ?? ''))) {
-    const hasRollout = rollouts.some((rollout) => rollout.namespace === namespace);
-    if (hasRollout) templates.push(...(await list([ANALYSIS_TEMPLATE_KIND], namespace)));
-    cutoverListings.push(...(await list([...CUTOVER_KINDS, ...routes, ...(hasRollout ? [POD] : [])], namespace)));
+    const cutoverKinds = [...CUTOVER_KINDS, ...routes];
+    if (rollouts.some((rollout) => rollout.namespace === namespace)) {
+      templates.push(...(await list([ANALYSIS_TEMPLATE_KIND], namespace)));
+      cutoverKinds.push(POD);
+    }
+    cutoverListings.push(...(await list(cutoverKinds, namespace)));
   }
   // The Flagger controller's flags are the defaults for every Canary. If RBAC hides its Deployment, the report lists
   // the missing values as manual steps.

@@ -181,7 +181,8 @@ export const isSourceOfKind = (source: SourceObject, ...kinds: readonly Resource
   kinds.some((kind) => source.type === formatKindWithGroup(kind));
 
 const countSharedPathSegments = ({ file: firstFile }: SourceObject, { file: secondFile }: SourceObject): number => {
-  const [firstSegments, secondSegments] = [(firstFile ?? '').split('/'), (secondFile ?? '').split('/')];
+  const firstSegments = (firstFile ?? '').split('/');
+  const secondSegments = (secondFile ?? '').split('/');
   const firstDifference = firstSegments.findIndex((part, index) => part !== secondSegments[index]);
   return firstDifference < 0 ? firstSegments.length : firstDifference;
 };
