@@ -1,5 +1,5 @@
 import { ok, problem, type Result } from '../../util/units.ts';
-import type { ThresholdRange } from '../metrics/prometheus.ts';
+import type { ThresholdRange } from '../metrics/threshold-metric.ts';
 
 // Parses the `successCondition` and `failureCondition` of Argo Rollouts metrics. Source: argo-rollouts 9f8d111,
 // utils/evaluate/evaluate.go.

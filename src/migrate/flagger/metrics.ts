@@ -2,11 +2,13 @@ import { formatDurationInput } from '../../config/text/durations.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import {
   buildPrometheusHeadersRow,
+  convertPrometheusAddress,
+  convertSkipTlsVerification,
+} from '../metrics/connection.ts';
+import { convertPrometheusMetric } from '../metrics/prometheus.ts';
+import {
   buildSkippedMetricRow,
   COMPARED_WITH_STABLE_NOTE,
-  convertPrometheusAddress,
-  convertPrometheusMetric,
-  convertSkipTlsVerification,
   formatPercentSetting,
   type MetricConversion,
   type MetricConversionContext,
@@ -14,7 +16,7 @@ import {
   type ThresholdRange,
   validateConvertedMetric,
   withFallbackPreset,
-} from '../metrics/prometheus.ts';
+} from '../metrics/threshold-metric.ts';
 import { substituteTemplateVariables } from '../metrics/variables.ts';
 import { convertVendorMetric } from '../metrics/vendors.ts';
 import {

@@ -11,15 +11,15 @@ import {
   type StepInputValues,
   toActionsExpression,
 } from '../row.ts';
+import { toRunnerReachableUrl } from './connection.ts';
 import {
   buildDryRunConfig,
   type MetricConversion,
   type MetricConversionContext,
   NARROWED_TO_CANARY_NOTE,
   type ThresholdMetric,
-  toRunnerReachableUrl,
   validateConvertedMetric,
-} from './prometheus.ts';
+} from './threshold-metric.ts';
 import {
   CANARY_HASH_PLACEHOLDER,
   type CanaryIdentifiers,

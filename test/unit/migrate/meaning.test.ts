@@ -2,11 +2,8 @@
 
 import { describe, expect, test } from 'vitest';
 import { parseArgoCondition } from '../../../src/migrate/argo/condition.ts';
-import {
-  isSingleSeriesQuery,
-  isTrafficDependentTotal,
-  NARROWED_TO_CANARY_NOTE,
-} from '../../../src/migrate/metrics/prometheus.ts';
+import { isSingleSeriesQuery, isTrafficDependentTotal } from '../../../src/migrate/metrics/query-shape.ts';
+import { NARROWED_TO_CANARY_NOTE } from '../../../src/migrate/metrics/threshold-metric.ts';
 import {
   ARGO_ISTIO_ROUTING,
   buildArgoObject,

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { parseArgoCondition } from '../../../src/migrate/argo/condition.ts';
-import { convertRatioToErrorCounters, toRunnerReachableUrl } from '../../../src/migrate/metrics/prometheus.ts';
+import { toRunnerReachableUrl } from '../../../src/migrate/metrics/connection.ts';
+import { convertRatioToErrorCounters } from '../../../src/migrate/metrics/error-ratio.ts';
 import {
   CANARY_HASH_PLACEHOLDER,
   READS_STABLE_REASON,

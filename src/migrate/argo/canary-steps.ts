@@ -1,0 +1,176 @@
+import {
+  getFieldKey,
+  getSubfield,
+  isFieldSet,
+  listChildFields,
+  listFieldItems,
+  readFieldDuration,
+  readFieldNumber,
+  readFieldText,
+  type SourceField,
+} from '../read/field.ts';
+import type { MigrationContext } from '../release.ts';
+import {
+  buildChangedRow,
+  buildConvertedRow,
+  buildManualStepRow,
+  buildUnsupportedRow,
+  type ConversionRow,
+  markRowAsRemark,
+} from '../row.ts';
+import {
+  APPROVAL_BEFORE_JOB_NOTE,
+  APPROVAL_STEP_NOTE,
+  type ConvertedStep,
+  convertHeaderMatchToCohort,
+  convertStepsToConfigRows,
+  findStepWeightProblem,
+  SINGLE_COHORT_NOTE,
+} from '../steps.ts';
+import { computeAnalysisDuration } from './analysis-timing.ts';
+
+/** One traffic weight, with the pauses, analyses and experiments that run before the next weight. */
+interface WeightStage extends ConvertedStep {
+  /** The `setWeight` step that starts this stage. Null for the stage before the first weight. */
+  readonly field: SourceField | null;
+  readonly holds: readonly SourceField[];
+}
+
+const HOLDING_STEP_TYPES = ['pause', 'analysis', 'experiment'];
+
+const isIndefinitePause = (hold: SourceField): boolean =>
+  getFieldKey(hold) === 'pause' && !isFieldSet(getSubfield(hold, 'duration'));
+
+const groupStepsByWeight = (
+  parts: readonly SourceField[],
+  maxTrafficWeight: number,
+  context: MigrationContext,
+): readonly WeightStage[] => {
+  const stages: WeightStage[] = [];
+  let stage: WeightStage = { field: null, weight: 0, intervalMs: 0, approval: false, holds: [] };
+  for (const part of parts) {
+    const setWeight = getFieldKey(part) === 'setWeight' ? readFieldNumber(part) : null;
+    const weight = setWeight === null ? stage.weight : Math.ceil((1000 * setWeight) / maxTrafficWeight) / 10;
+    if (weight !== stage.weight) {
+      stages.push(stage);
+      stage = { field: part, weight, intervalMs: 0, approval: false, holds: [] };
+    } else if (HOLDING_STEP_TYPES.includes(getFieldKey(part)) && isFieldSet(part)) {
+      const durationMs =
+        getFieldKey(part) === 'analysis'
+          ? computeAnalysisDuration(part, context)
+          : (readFieldDuration(part, 'duration') ?? 0);
+      const approval = stage.approval || isIndefinitePause(part);
+      stage = { ...stage, intervalMs: stage.intervalMs + durationMs, approval, holds: [...stage.holds, part] };
+    }
+  }
+  return [...stages, stage];
+};
+
+const convertPauseStep = (pause: SourceField, isFirst: boolean, isKept: boolean): readonly ConversionRow[] => {
+  if (isIndefinitePause(pause)) {
+    if (isKept) return [markRowAsRemark(buildChangedRow(pause, APPROVAL_STEP_NOTE))];
+    const advice = isFirst
+      ? APPROVAL_BEFORE_JOB_NOTE
+      : `This weight is dropped, so the previous step waits instead. ${APPROVAL_STEP_NOTE}`;
+    return [markRowAsRemark(buildManualStepRow(pause, advice))];
+  }
+  const duration = getSubfield(pause, 'duration');
+  if (readFieldDuration(duration) === null) return [];
+  if (isKept) return [buildConvertedRow(duration, '`interval`')];
+  return [buildUnsupportedRow(duration, 'The weight that this pause applied to has no step.')];
+};
+
+const convertHeaderRouteStep = (part: SourceField): ConversionRow => {
+  const [match, ...otherMatches] = listFieldItems(getSubfield(part, 'match'));
+  if (match === undefined) return buildChangedRow(part, 'A preview lasts until the rollout ends.');
+  const preview =
+    otherMatches.length > 0
+      ? null
+      : convertHeaderMatchToCohort(readFieldText(match, 'headerName'), getSubfield(match, 'headerValue'));
+  if (preview === null) return buildManualStepRow(part, `Not converted. ${SINGLE_COHORT_NOTE}`);
+  const text = 'Converted to `preview`, which lasts for the whole rollout. Preview traffic is not analysed.';
+  return buildChangedRow(part, text, { preview });
+};
+
+const convertAuxiliaryStep = (part: SourceField): readonly ConversionRow[] => {
+  if (!isFieldSet(part))
+    return [
+      buildManualStepRow(
+        part,
+        'This step is empty and had no effect. If the following lines belong to it, indent them further.',
+      ),
+    ];
+  switch (getFieldKey(part)) {
+    case 'analysis':
+      return [markRowAsRemark(buildChangedRow(part, 'Its metrics are analysed in every step, not only this one.'))];
+    case 'experiment':
+      return [
+        buildUnsupportedRow(
+          part,
+          'Experiments and their analyses are not converted. Every step compares the canary with stable instead.',
+        ),
+      ];
+    case 'setHeaderRoute':
+      return [convertHeaderRouteStep(part)];
+    case 'setMirrorRoute':
+      return [
+        buildManualStepRow(
+          part,
+          'Not converted. `mirror` copies requests of every method and path. Add it only if they are all safe to repeat.',
+        ),
+      ];
+    case 'plugin':
+      return [
+        buildManualStepRow(
+          part,
+          'Step plugins are not supported. Move the logic to a workflow, and add that to `checks`.',
+        ),
+      ];
+    default:
+      return [];
+  }
+};
+
+export const convertArgoCanarySteps = (canary: SourceField, context: MigrationContext): readonly ConversionRow[] => {
+  const parts = listFieldItems(getSubfield(canary, 'steps')).flatMap(listChildFields);
+  const rows = parts.flatMap(convertAuxiliaryStep);
+  const stages = groupStepsByWeight(
+    parts,
+    readFieldNumber(canary, 'trafficRouting', 'maxTrafficWeight') || 100,
+    context,
+  );
+  const isAnyHeld = stages.some(({ field, holds }) => field !== null && holds.length > 0);
+  const hasPreview = rows.some(({ config = {} }) => 'preview' in config);
+  const splitsByReplicas = !isFieldSet(getSubfield(canary, 'trafficRouting'));
+  const steps: ConvertedStep[] = [];
+  for (const stage of stages) {
+    const { field, weight, holds } = stage;
+    const weightProblem =
+      weight === steps.at(-1)?.weight
+        ? 'Not converted. Weights can only increase, and an earlier step already reached this one.'
+        : findStepWeightProblem(weight, steps, splitsByReplicas);
+    const isSkipped = holds.length === 0 && (isAnyHeld || weight >= 100 || field === null);
+    const isKept = !isSkipped && weightProblem === null && (weight > 0 || hasPreview);
+    if (isKept) {
+      steps.push(stage);
+    } else if (stage.approval) {
+      // If a dropped weight required approval, the previous step requires it instead.
+      const previousStep = steps.pop();
+      if (previousStep !== undefined) steps.push({ ...previousStep, approval: true });
+    }
+    if (field !== null && isSkipped && weight < 100)
+      rows.push(buildChangedRow(field, 'Not converted, because no pause or analysis holds this weight.'));
+    if (field !== null && !isSkipped && weightProblem !== null) rows.push(buildUnsupportedRow(field, weightProblem));
+    rows.push(
+      ...holds
+        .filter((hold) => getFieldKey(hold) === 'pause')
+        .flatMap((pause) => convertPauseStep(pause, steps.length === 0, isKept)),
+    );
+  }
+  const weights = parts.filter((part) => getFieldKey(part) === 'setWeight' && readFieldNumber(part) !== null);
+  return [
+    ...rows,
+    ...weights.map((part) => buildConvertedRow(part, 'The weights.')),
+    ...convertStepsToConfigRows(getSubfield(canary, 'steps'), steps),
+  ];
+};

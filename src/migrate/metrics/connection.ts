@@ -1,0 +1,53 @@
+import { isFieldSet, isFieldTrue, readFieldText, type SourceField } from '../read/field.ts';
+import {
+  buildConvertedRow,
+  buildManualStepRow,
+  type ConversionRow,
+  mapFieldToConfig,
+  toActionsExpression,
+} from '../row.ts';
+
+const IN_CLUSTER_URL_PATTERN =
+  /^(https?):\/\/([a-z0-9-]+)\.([a-z0-9-]+)(\.svc(?:\.[a-z0-9.-]*)?)?(?::(\d+))?(\/[\w./:-]*)?$/;
+/**
+ * The last label distinguishes a Service host such as `prometheus.monitoring` from a public domain such as
+ * `example.com`.
+ */
+const TOP_LEVEL_DOMAIN_PATTERN = /^(?:com|net|org|io|local|internal|cloud|[a-z]{2})$/;
+
+/**
+ * Converts an in-cluster URL to a `service://` address, and keeps a public URL unchanged. Returns null for a loopback
+ * address, a host without a namespace, or a URL with credentials or parameters.
+ */
+export const toRunnerReachableUrl = (address: string): string | null => {
+  const [, scheme, name, namespace = '', svc, port, path = ''] = IN_CLUSTER_URL_PATTERN.exec(address) ?? [];
+  if (name === undefined || (svc === undefined && TOP_LEVEL_DOMAIN_PATTERN.test(namespace)))
+    return /^https?:\/\/(?!127\.)[\w-]+(?:\.[\w-]+)+(?::\d+)?(?:\/[\w./:-]*)?$/.test(address) ? address : null;
+  const service = scheme === 'https' ? `https:${name}:${port ?? 443}` : `${name}:${port ?? 80}`;
+  return `service://${namespace}/${service}${path.replace(/\/$/, '')}`;
+};
+
+export const convertPrometheusAddress = (field: SourceField, address: string = readFieldText(field)): ConversionRow => {
+  const prometheus = toRunnerReachableUrl(address);
+  if (prometheus !== null) return mapFieldToConfig(field, { prometheus });
+  const why = /[@?]/.test(address)
+    ? 'The URL may contain credentials'
+    : 'The sources do not show how a runner can reach Prometheus';
+  const text = `${why}. Create the secret \`PROMETHEUS_URL\` with \`https://…\` or \`service://NAMESPACE/NAME:PORT\`.`;
+  return { ...buildManualStepRow(field, text), inputs: { prometheus: toActionsExpression('secrets.PROMETHEUS_URL') } };
+};
+
+export const buildPrometheusHeadersRow = (field: SourceField): ConversionRow => ({
+  ...buildManualStepRow(
+    field,
+    'Create the secret `PROMETHEUS_HEADERS` with one `Name: value` per line. The API server does not forward `Authorization`, so that header needs an `https://` URL that the runner can reach.',
+  ),
+  inputs: { 'prometheus-headers': toActionsExpression('secrets.PROMETHEUS_HEADERS') },
+});
+
+/** Converts the setting that disables TLS verification for Prometheus, which has no equivalent here. */
+export const convertSkipTlsVerification = (field: SourceField): readonly ConversionRow[] => {
+  if (!isFieldSet(field)) return [];
+  if (!isFieldTrue(field)) return [buildConvertedRow(field, 'Disabled.')];
+  return [buildManualStepRow(field, 'TLS certificates are always verified. Put a private CA in `prometheus-ca`.')];
+};

@@ -1,0 +1,136 @@
+import { parseFiniteNumber } from '../read/field.ts';
+import type { ConfigValues } from '../row.ts';
+import { parseRootExpression } from './query-shape.ts';
+import { formatPercentSetting, type ThresholdRange } from './threshold-metric.ts';
+import {
+  formatSourceLabelMatcher,
+  getSyntaxNodeText,
+  listLabelMatcherNodes,
+  parseLabelMatcherNode,
+  type QuerySyntaxNode,
+  type SourceLabelMatcher,
+} from './version-selectors.ts';
+
+interface Counter {
+  readonly metric: string;
+  readonly matchers: readonly SourceLabelMatcher[];
+  /** The functions and the range around the selector. Two counters form a ratio only if these are identical. */
+  readonly wrapperText: string;
+}
+
+/**
+ * An expression of the form `offset + scale × part / all`, where `part` and `all` are counters. A constant has neither
+ * counter.
+ */
+interface RatioTerm {
+  readonly offset: number;
+  readonly scale: number;
+  readonly part?: Counter;
+  readonly all?: Counter;
+}
+
+const parseCounterRate = (node: QuerySyntaxNode, query: string): RatioTerm | null => {
+  const call = node.getChild('FunctionCallBody')?.getChild('FunctionCall');
+  const selector = call?.getChild('FunctionCallBody')?.getChild('MatrixSelector')?.getChild('VectorSelector');
+  if (selector === null || selector === undefined) return null;
+  const wrapperText = `${query.slice(node.from, selector.from)}${query.slice(selector.to, node.to)}`.replaceAll(
+    ' ',
+    '',
+  );
+  const metric = getSyntaxNodeText(selector.getChild('Identifier'), query);
+  const isPlainSelector = metric !== '' && !selector.getChild('LabelMatchers')?.getChild('QuotedLabelMatcher');
+  if (!isPlainSelector || !/^sum\((?:i?rate|increase)\(\[[^\]]+\]\)\)$/.test(wrapperText)) return null;
+  const matchers = listLabelMatcherNodes(selector).map((matcherNode) => parseLabelMatcherNode(matcherNode, query));
+  return { offset: 0, scale: 1, part: { metric, matchers, wrapperText } };
+};
+
+const scaleRatioTerm = (term: RatioTerm, factor: number): RatioTerm => ({
+  ...term,
+  offset: term.offset * factor,
+  scale: term.scale * factor,
+});
+
+const combineRatioTerms = (left: RatioTerm, operator: string, right: RatioTerm): RatioTerm | null => {
+  if (left.part !== undefined && right.part !== undefined) {
+    const isRatio = operator === '/' && [left, right].every(({ offset, all }) => offset === 0 && all === undefined);
+    return isRatio ? { offset: 0, scale: left.scale / right.scale, part: left.part, all: right.part } : null;
+  }
+  if (operator === '*')
+    return left.part === undefined ? scaleRatioTerm(right, left.offset) : scaleRatioTerm(left, right.offset);
+  if (operator === '-' && left.part === undefined)
+    return { ...scaleRatioTerm(right, -1), offset: left.offset - right.offset };
+  return null;
+};
+
+/** Matches a guard against missing data or zero traffic, such as `or vector(0)` or `> 0`. */
+const NO_DATA_GUARD_PATTERN = /^(?:or(?:on\(\))?vector\([\d.]+\)|>0)$/i;
+
+const parseRatioTerm = (node: QuerySyntaxNode | null, query: string): RatioTerm | null => {
+  if (node === null) return null;
+  if (node.name === 'ParenExpr') return parseRatioTerm(node.firstChild, query);
+  if (node.name === 'AggregateExpr') return parseCounterRate(node, query);
+  if (node.name === 'FunctionCall' && getSyntaxNodeText(node.firstChild, query) === 'scalar')
+    return parseRatioTerm(node.lastChild?.firstChild ?? null, query);
+  const number = parseFiniteNumber(getSyntaxNodeText(node, query));
+  if (number !== null) return { offset: number, scale: 0 };
+  const { firstChild: first, lastChild: last } = node;
+  if (node.name !== 'BinaryExpr' || first === null || last === null) return null;
+  const left = parseRatioTerm(first, query);
+  if (NO_DATA_GUARD_PATTERN.test(query.slice(first.to, node.to).replaceAll(' ', ''))) return left;
+  const right = parseRatioTerm(last, query);
+  if (left === null || right === null) return null;
+  return combineRatioTerms(left, query.slice(first.to, last.from).trim(), right);
+};
+
+const NEGATED_OPERATORS: Readonly<Record<string, string>> = { '=': '!=', '!=': '=', '=~': '!~', '!~': '=~' };
+
+const formatSeriesSelector = (metric: string, matchers: readonly SourceLabelMatcher[]): string =>
+  `${metric}{${[...new Set(matchers.map(formatSourceLabelMatcher))].join(', ')}}`;
+
+/**
+ * True if the series counts each request once. Histogram buckets are cumulative, so they need one fixed `le`, and sums
+ * of seconds or bytes do not count requests.
+ */
+const isRequestCounter = ({ metric, matchers }: Counter): boolean => {
+  if (metric.endsWith('_bucket')) return matchers.some(({ label, operator }) => label === 'le' && operator === '=');
+  return !/_(?:sum|(?:seconds|bytes)_total)$/.test(metric);
+};
+
+/**
+ * Converts a threshold on an error or success ratio of one counter to `requests`, `failures` and `ceiling`. Returns
+ * null for any other query.
+ */
+export const convertRatioToErrorCounters = (query: string, { min, max }: ThresholdRange): ConfigValues | null => {
+  const term = parseRatioTerm(parseRootExpression(query), query);
+  if (term?.part === undefined || term.all === undefined || !isRequestCounter(term.all)) return null;
+  const { part, all, offset, scale } = term;
+  const hasMatcher = ({ matchers }: Counter, matcher: SourceLabelMatcher): boolean =>
+    matchers.map(formatSourceLabelMatcher).includes(formatSourceLabelMatcher(matcher));
+  const [distinguishingMatcher, ...otherMatchers] = part.matchers.filter((matcher) => !hasMatcher(all, matcher));
+  const isSubset =
+    part.metric === all.metric &&
+    part.wrapperText === all.wrapperText &&
+    all.matchers.every((matcher) => hasMatcher(part, matcher));
+  if (
+    !isSubset ||
+    distinguishingMatcher === undefined ||
+    distinguishingMatcher.label === 'le' ||
+    distinguishingMatcher.value.includes('{{')
+  )
+    return null;
+  const ratioBounds = [min ?? -Infinity, max ?? Infinity].map((limit) => (limit - offset) / scale);
+  const minRatio = Math.min(...ratioBounds);
+  const maxRatio = Math.max(...ratioBounds);
+  const buildCounterConfig = (failures: readonly SourceLabelMatcher[], ceiling: number): ConfigValues => ({
+    requests: formatSeriesSelector(all.metric, all.matchers),
+    failures: formatSeriesSelector(all.metric, failures),
+    ceiling: formatPercentSetting(100 * ceiling),
+  });
+  // The direction of the threshold shows whether the numerator counts failures or successes.
+  if (minRatio <= 0 && maxRatio > 0 && maxRatio < 1) return buildCounterConfig(part.matchers, maxRatio);
+  if (!(maxRatio >= 1 && minRatio > 0 && minRatio < 1) || otherMatchers.length > 0) return null;
+  return buildCounterConfig(
+    [...all.matchers, { ...distinguishingMatcher, operator: NEGATED_OPERATORS[distinguishingMatcher.operator] ?? '' }],
+    1 - minRatio,
+  );
+};
