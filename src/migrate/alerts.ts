@@ -6,7 +6,7 @@ const TEAMS_TARGET = ['teams-webhook', 'the URL of a Microsoft Teams workflow'] 
 /**
  * Maps the alert provider types of Flagger and Argo Rollouts to the action's input, and to a description of its secret.
  */
-const TARGETS_BY_PROVIDER: Readonly<Record<string, readonly [input: string, what: string]>> = {
+const TARGETS_BY_PROVIDER: Readonly<Record<string, readonly [input: string, secretDescription: string]>> = {
   slack: ['slack-webhook', "the channel's incoming webhook URL (or use `slack-token` for one live message)"],
   msteams: TEAMS_TARGET,
   teams: TEAMS_TARGET,

@@ -106,7 +106,7 @@ const convertKruiseSteps = (stepsField: SourceField, splitsByReplicas: boolean):
     const matchRows = listFieldItems(getSubfield(step, 'matches')).map((condition) =>
       convertKruiseMatch(condition, index === 0 && sourceSteps.length > 1),
     );
-    const hasCohort = matchRows.some(({ fate }) => fate === 'carried');
+    const hasCohort = matchRows.some(({ status }) => status === 'carried');
     const weight = hasCohort ? 0 : readKruiseStepWeight(step);
     if (weight === null || weight === steps.at(-1)?.weight) {
       rows.push(buildUnsupportedRow(step, 'Not converted, because it sets no new weight.'));

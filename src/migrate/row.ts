@@ -24,7 +24,7 @@ export type ConversionStatus = 'by-hand' | 'lost' | 'changed' | 'carried';
  * setting can be traced to its source.
  */
 export interface ConversionRow {
-  readonly fate: ConversionStatus;
+  readonly status: ConversionStatus;
   readonly field: SourceField;
   /** The note for the report, with code in backticks. It never quotes a value that could hold a secret. */
   readonly text: string;
@@ -41,8 +41,8 @@ export interface ConversionRow {
 type RowBuilder = (field: SourceField, text: string, config?: ConfigValues) => ConversionRow;
 
 const createRowBuilder =
-  (fate: ConversionStatus): RowBuilder =>
-  (field, text, config = {}) => ({ fate, field, text: text.replace(/\?\.$/, '?'), config });
+  (status: ConversionStatus): RowBuilder =>
+  (field, text, config = {}) => ({ status, field, text: text.replace(/\?\.$/, '?'), config });
 
 export const buildManualStepRow: RowBuilder = createRowBuilder('by-hand');
 export const buildUnsupportedRow: RowBuilder = createRowBuilder('lost');
@@ -63,7 +63,7 @@ export const mapDurationToConfig = (field: SourceField, key: string): readonly C
  * Describes fields that convert the same way whatever their value. `names` lists dotted field paths, separated by
  * spaces.
  */
-export type FieldMappings = readonly (readonly [names: string, make: RowBuilder, text: string])[];
+export type FieldMappings = readonly (readonly [names: string, buildRow: RowBuilder, text: string])[];
 
 export const applyFieldMappings = (field: SourceField, mappings: FieldMappings): readonly ConversionRow[] =>
   mappings.flatMap(([names, buildRow, text]) =>

@@ -1,13 +1,13 @@
 import type { ConfigFile } from '../config/file.ts';
 import { problem } from '../util/units.ts';
 import { convertArgoRollout } from './argo/rollout.ts';
+import { planArgoCutover } from './cutover/argo.ts';
+import { planFlaggerCutover } from './cutover/flagger.ts';
+import type { CutoverResult } from './cutover/script.ts';
 import { convertFlaggerCanary } from './flagger/canary.ts';
 import { detectFlaggerMeshProvider } from './flagger/provider.ts';
 import { convertK8sDeployWorkflow } from './k8s-deploy.ts';
 import { convertKruiseRollout } from './kruise.ts';
-import { planArgoCutover } from './leave/argo.ts';
-import type { CutoverResult } from './leave/cutover-script.ts';
-import { planFlaggerCutover } from './leave/flagger.ts';
 import { buildMigrationFiles } from './print/files.ts';
 import { mergeAndValidateRows, mergeRowsIntoConfig } from './print/merge-rows.ts';
 import {
@@ -44,7 +44,7 @@ export interface MigrationRequest {
 
 export interface MigrationSources extends SourceReadResult {
   /** For each namespace, the resources that the cutover script depends on but that could not be listed. */
-  readonly unlisted?: ReadonlyMap<string, readonly string[]>;
+  readonly unlistedByNamespace?: ReadonlyMap<string, readonly string[]>;
 }
 
 export interface ConvertedRelease extends SourceRelease {
@@ -57,7 +57,7 @@ export interface ConvertedRelease extends SourceRelease {
    * The cutover plan. Null if the source was not read from the cluster, or if there is no Flagger or Argo Rollouts
    * controller to remove.
    */
-  readonly leaving: CutoverResult | null;
+  readonly cutover: CutoverResult | null;
 }
 
 export interface MigrationResult {
@@ -87,10 +87,10 @@ const withUnrecognisedFieldRows = (rows: readonly ConversionRow[]): readonly Con
 const planCutover = (
   source: SourceObject,
   context: MigrationContext,
-  { unlisted }: MigrationSources,
+  { unlistedByNamespace }: MigrationSources,
 ): CutoverResult | null => {
   if (source.file !== null || !isSourceOfKind(source, FLAGGER_CANARY_KIND, ARGO_ROLLOUT_KIND)) return null;
-  const unlistedResources = unlisted?.get(source.namespace ?? '') ?? [];
+  const unlistedResources = unlistedByNamespace?.get(source.namespace ?? '') ?? [];
   if (unlistedResources.length > 0)
     return problem(
       `The cutover depends on resources that could not be listed: ${unlistedResources.map((resource) => `\`${resource}\``).join(', ')}. Grant \`list\` on them, then rerun \`migrate\`.`,
@@ -150,15 +150,15 @@ export const convertAllReleases = (migrationSources: MigrationSources, request: 
       name: getReleaseName(release),
       ...mergeAndValidateRows(release.rows, request.catalogue),
     }));
-  const convertibleReleases = validatedReleases.filter(({ keys }) => keys !== null);
+  const convertibleReleases = validatedReleases.filter(({ settings }) => settings !== null);
   const migrations = validatedReleases.map((release): ConvertedRelease => {
-    const { keys, rows, name, ...rest } = release;
-    if (keys === null)
-      return { ...rest, name, rows: rows.filter(({ fate }) => fate !== 'carried'), files: [], leaving: null };
+    const { settings, rows, name, ...rest } = release;
+    if (settings === null)
+      return { ...rest, name, rows: rows.filter(({ status }) => status !== 'carried'), files: [], cutover: null };
     const occurrence = convertibleReleases.filter((other) => other.name === name).indexOf(release) + 1;
     const naming = {
       name: occurrence === 1 ? name : `${name}_${occurrence}`,
-      isAlone: convertibleReleases.length === 1,
+      isOnlyRelease: convertibleReleases.length === 1,
       action: request.action,
     };
     return {
@@ -166,12 +166,12 @@ export const convertAllReleases = (migrationSources: MigrationSources, request: 
       name,
       rows: withUnrecognisedFieldRows(rows),
       files: buildMigrationFiles(
-        keys.config,
-        keys.inputs,
+        settings.config,
+        settings.inputs,
         naming,
         rows.some((row) => row.isFastRollback),
       ),
-      leaving: planCutover(release.field.source, context, migrationSources),
+      cutover: planCutover(release.field.source, context, migrationSources),
     };
   });
   const skipped = [...migrationSources.skipped];

@@ -31,11 +31,11 @@ import {
 export interface ArgoMetric {
   readonly metric: SourceField;
   /** True if a `dryRun` entry matches the metric, so that it is only reported and never fails the analysis. */
-  readonly isDry: boolean;
+  readonly isDryRun: boolean;
   /** The Rollout's analysis that runs this metric. */
   readonly analysis: SourceField;
   /** Returns a field's text with the analysis arguments substituted. */
-  readonly fill: (field: SourceField) => Result<string, string>;
+  readonly substituteArguments: (field: SourceField) => Result<string, string>;
 }
 
 const ANALYSIS_FIELD_MAPPINGS: FieldMappings = [
@@ -73,7 +73,10 @@ const resolveAnalysisArgument = (argument: SourceField, rollout: SourceObject): 
 };
 
 /** An argument that the Rollout sets overrides the AnalysisTemplate's argument of the same name. */
-const createArgumentSubstituter = (holders: readonly SourceField[], rollout: SourceObject): ArgoMetric['fill'] => {
+const createArgumentSubstituter = (
+  holders: readonly SourceField[],
+  rollout: SourceObject,
+): ArgoMetric['substituteArguments'] => {
   const args = holders
     .flatMap((holder) => listFieldItems(getSubfield(holder, 'args')))
     .filter((arg) => isFieldSet(getSubfield(arg, 'value')) || isFieldSet(getSubfield(arg, 'valueFrom')));
@@ -135,7 +138,7 @@ export const collectAnalysisMetrics = (
       if (!holders.some(({ source }) => source === template)) holders.push(getSpecField(template));
     }
   }
-  const fill = createArgumentSubstituter(holders, analysis.source);
+  const substituteArguments = createArgumentSubstituter(holders, analysis.source);
   const dryRunEntries = holders.flatMap((holder) => listFieldItems(getSubfield(holder, 'dryRun')));
   const metrics = holders.slice(1).flatMap((holder) => listFieldItems(getSubfield(holder, 'metrics')));
   const matchesMetric = (dryRunEntry: SourceField, metric: SourceField): boolean =>
@@ -147,8 +150,8 @@ export const collectAnalysisMetrics = (
     metrics: metrics.map((metric) => ({
       metric,
       analysis,
-      fill,
-      isDry: dryRunEntries.some((dryRunEntry) => matchesMetric(dryRunEntry, metric)),
+      substituteArguments,
+      isDryRun: dryRunEntries.some((dryRunEntry) => matchesMetric(dryRunEntry, metric)),
     })),
     rows: [
       ...rows,
@@ -167,7 +170,7 @@ export const collectAnalysisMetrics = (
  * Returns a metric's setting with its arguments substituted. Returns an empty string if the setting is missing or has
  * an unknown argument.
  */
-export const readMetricSetting = ({ metric, fill }: ArgoMetric, ...path: readonly string[]): string => {
-  const text = fill(getSubfield(metric, ...path));
+export const readMetricSetting = ({ metric, substituteArguments }: ArgoMetric, ...path: readonly string[]): string => {
+  const text = substituteArguments(getSubfield(metric, ...path));
   return text.ok ? text.value : '';
 };

@@ -69,11 +69,11 @@ const METRIC_FIELD_MAPPINGS: FieldMappings = [
 const getPrimaryConditionField = (metric: SourceField): SourceField =>
   getSubfield(metric, readFieldText(metric, 'successCondition') === '' ? 'failureCondition' : 'successCondition');
 
-const mergeMetricConditions = ({ metric, fill }: ArgoMetric): Result<MetricCondition, string> => {
+const mergeMetricConditions = ({ metric, substituteArguments }: ArgoMetric): Result<MetricCondition, string> => {
   const conditions: Result<MetricCondition, string>[] = [];
   for (const key of ['successCondition', 'failureCondition']) {
     if (readFieldText(metric, key) === '') continue;
-    const text = fill(getSubfield(metric, key));
+    const text = substituteArguments(getSubfield(metric, key));
     conditions.push(text.ok ? parseArgoCondition(text.value, key === 'failureCondition') : text);
   }
   const [first] = conditions;
@@ -171,7 +171,7 @@ const convertMetricByProvider = (
   provider: SourceField,
   conversionContext: MetricConversionContext,
 ): MetricConversion => {
-  const { metric, fill, isDry } = argoMetric;
+  const { metric, substituteArguments, isDryRun } = argoMetric;
   const type = getFieldKey(provider);
   const condition = mergeMetricConditions(argoMetric);
   if (type === 'web') return convertArgoWebMetric(argoMetric, condition, conversionContext);
@@ -179,7 +179,7 @@ const convertMetricByProvider = (
   if (unsupportedReason !== null) return problem(unsupportedReason);
   if (!condition.ok) return condition;
   const field = resolveProviderQuery(provider);
-  const query = fill(field);
+  const query = substituteArguments(field);
   if (!query.ok) return query;
 
   const thresholdMetric: ThresholdMetric = {
@@ -187,9 +187,9 @@ const convertMetricByProvider = (
     name: readFieldText(metric, 'name'),
     field,
     query: query.value,
-    pace: buildMetricTimingConfig(argoMetric),
-    isDry,
-    isLate: startsAfterFirstWeight(argoMetric.analysis),
+    timingConfig: buildMetricTimingConfig(argoMetric),
+    isDryRun,
+    appliesAfterFirstWeight: startsAfterFirstWeight(argoMetric.analysis),
   };
   const conditionRows = buildMetricConditionRows(metric, condition.value);
   if (type === 'prometheus') {
@@ -197,7 +197,7 @@ const convertMetricByProvider = (
     return conversion.ok ? ok([...conversion.value, ...conditionRows]) : conversion;
   }
   const address = readMetricSetting(argoMetric, 'provider', type, 'address');
-  const sourceProvider = { type, field: provider, address, hasLogin: false };
+  const sourceProvider = { type, field: provider, address, hasCredentials: false };
   const conversion = convertVendorMetric(thresholdMetric, sourceProvider, conversionContext);
   if (!conversion.ok) return conversion;
   return ok([...conversion.value, ...applyFieldMappings(provider, VENDOR_FIELD_MAPPINGS), ...conditionRows]);
@@ -238,7 +238,7 @@ export const convertArgoAnalyses = (
 ): readonly ConversionRow[] => {
   const rows: ConversionRow[] = [];
   for (const analysis of analyses) {
-    const collected = collectAnalysisMetrics(analysis, conversionContext.world);
+    const collected = collectAnalysisMetrics(analysis, conversionContext.migrationContext);
     const metricRows = collected.metrics.flatMap((argoMetric) => buildRowsForArgoMetric(argoMetric, conversionContext));
     rows.push(...collected.rows, ...metricRows);
     const hasLimits = metricRows.some(({ config = {} }) => 'metrics' in config);

@@ -169,10 +169,10 @@ const collectCanaryIdentifiers = (strategy: SourceField, context: MigrationConte
     apps: listSelectorLabelValues(strategy.source, getRolloutDeploymentName(getSpecField(strategy.source)), context),
     canaryService: readFieldText(strategy, 'canaryService') || readFieldText(strategy, 'previewService'),
     stableService: readFieldText(strategy, 'stableService'),
-    isShared: true,
+    sharesLabelsWithStable: true,
     labels: readLabels('canaryMetadata', 'previewMetadata'),
-    byPods: !isFieldSet(getSubfield(strategy, 'trafficRouting')),
-    isSwitch: getFieldKey(strategy) === 'blueGreen',
+    sharesOneService: !isFieldSet(getSubfield(strategy, 'trafficRouting')),
+    switchesSelector: getFieldKey(strategy) === 'blueGreen',
   };
 };
 
@@ -184,7 +184,7 @@ const convertStrategyAnalyses = (strategy: SourceField, context: MigrationContex
   ];
   const experiments = steps.map((step) => getSubfield(step, 'experiment', 'analyses'));
   return convertArgoAnalyses(analyses.filter(isFieldSet), experiments.filter(isFieldSet), {
-    world: context,
+    migrationContext: context,
     names: collectCanaryIdentifiers(strategy, context),
   });
 };

@@ -40,11 +40,11 @@ const hasNonEmptyValue = (field: SourceField): boolean =>
  * Returns null unless the value of every URL parameter is one of the Service names, because any other parameter may be
  * an API key.
  */
-const convertWebMetricUrl = (sourceUrl: string, { services, byPods }: CanaryIdentifiers): string | null => {
+const convertWebMetricUrl = (sourceUrl: string, { services, sharesOneService }: CanaryIdentifiers): string | null => {
   const [, service = '', port = '80', path = '/'] = SERVICE_URL_PATTERN.exec(sourceUrl) ?? [];
   if (services.includes(service)) return `service://{{namespace}}/{{service}}:${port}${path}`;
   const [base = '', ...search] = sourceUrl.split(/[?&]/);
-  const placeholder = byPods ? '{{deployment}}' : '{{service}}';
+  const placeholder = sharesOneService ? '{{deployment}}' : '{{service}}';
   const parameters: string[] = [];
   for (const parameter of search) {
     const [, key, value = ''] = /^([\w-]+)=(.*)$/.exec(parameter) ?? [];
@@ -90,7 +90,7 @@ export const convertArgoWebMetric = (
   const conditions = applyFieldMappings(metric, [
     ['successCondition failureCondition', buildConvertedRow, 'The threshold.'],
   ]);
-  if (conditions.length === 0 && !argoMetric.isDry && conversionContext.names.services.includes(service)) {
+  if (conditions.length === 0 && !argoMetric.isDryRun && conversionContext.names.services.includes(service)) {
     const text =
       'Converted to `checks`. The canary pods are probed on their traffic port, at the start and at each weight.';
     return ok([buildChangedRow(metric, text, { checks: [{ path }] })]);

@@ -138,8 +138,8 @@ const convertCanarySpec = (spec: SourceField, context: MigrationContext): readon
     apps: listSelectorLabelValues(spec.source, deployment, context),
     labels: {},
     canaryService,
-    byPods: provider === 'kubernetes',
-    isSwitch: provider === 'kubernetes',
+    sharesOneService: provider === 'kubernetes',
+    switchesSelector: provider === 'kubernetes',
   };
   return [
     ...convertDeploymentReference(target, context, isKnative ? 'ksvc/' : ''),
@@ -159,7 +159,7 @@ const convertCanarySpec = (spec: SourceField, context: MigrationContext): readon
     ...applyFieldMappings(getSubfield(spec, 'service'), SERVICE_FIELD_MAPPINGS),
     ...applyFieldMappings(analysis, ANALYSIS_FIELD_MAPPINGS),
     ...convertFlaggerSteps(analysis, provider),
-    ...convertFlaggerMetrics({ spec, analysis, provider, world: context, names }),
+    ...convertFlaggerMetrics({ spec, analysis, provider, migrationContext: context, names }),
     ...convertFlaggerWebhooks(analysis, canaryService, provider),
     ...convertFlaggerAlerts(analysis, context),
   ];

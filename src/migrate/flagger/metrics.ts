@@ -209,8 +209,8 @@ const buildThresholdMetric = (
     field,
     query: query.value,
     limits: readMetricThresholds(metric),
-    pace: buildMetricTimingConfig(context),
-    isDry: false,
+    timingConfig: buildMetricTimingConfig(context),
+    isDryRun: false,
     range: formatDurationInput(readFieldDuration(metric, 'interval') ?? ONE_MINUTE_MS),
   });
 };
@@ -242,7 +242,7 @@ const convertMetricByProvider = (
     type: readFieldText(provider, 'type'),
     field: provider,
     address: readFieldText(provider, 'address'),
-    hasLogin: isFieldSet(getSubfield(provider, 'secretRef')),
+    hasCredentials: isFieldSet(getSubfield(provider, 'secretRef')),
   };
   const conversion =
     sourceProvider.type === 'externalmetrics'
@@ -259,7 +259,7 @@ const convertCustomMetric = (metric: SourceField, context: FlaggerAnalysisContex
   const reference = getSubfield(metric, 'templateRef');
   const name = readFieldText(reference, 'name');
   const template = findReferencedSource(
-    context.world.sources,
+    context.migrationContext.sources,
     metric.source,
     METRIC_TEMPLATE_KIND,
     name,
@@ -280,7 +280,7 @@ const convertCustomMetric = (metric: SourceField, context: FlaggerAnalysisContex
 };
 
 export const convertFlaggerMetrics = (context: FlaggerAnalysisContext): readonly ConversionRow[] => {
-  const { spec, analysis, world } = context;
+  const { spec, analysis, migrationContext } = context;
   const metrics = listFieldItems(getSubfield(analysis, 'metrics'));
   const builtInMetrics = metrics.filter((metric) =>
     isFlaggerBuiltInMetric(metric, SUCCESS_RATE_METRIC, DURATION_METRIC),
@@ -288,7 +288,7 @@ export const convertFlaggerMetrics = (context: FlaggerAnalysisContext): readonly
   const customRows = metrics
     .filter((metric) => !builtInMetrics.includes(metric))
     .flatMap((metric) => convertCustomMetric(metric, context));
-  const server = resolveFlaggerMetricsServer(spec, world.sources);
+  const server = resolveFlaggerMetricsServer(spec, migrationContext.sources);
   const rows = [...convertBuiltInMetrics(builtInMetrics, context), ...customRows];
   // A metric without a MetricTemplate queries Flagger's metrics server. If that is unknown, a template's address is used.
   const usesMetricsServer = metrics.some((metric) => !isFieldSet(getSubfield(metric, 'templateRef')));
@@ -311,7 +311,7 @@ export const convertFlaggerMetrics = (context: FlaggerAnalysisContext): readonly
 const EXTERNAL_QUERY_PATTERN = /^(?:[^/?]*\/)?([^/?]+)(?:\?(.*))?$/;
 
 const convertExternalMetric = (
-  { name, field, query, limits, pace }: ThresholdMetric,
+  { name, field, query, limits, timingConfig }: ThresholdMetric,
   conversionContext: MetricConversionContext,
 ): MetricConversion => {
   const [, external, search] = EXTERNAL_QUERY_PATTERN.exec(query) ?? [];
@@ -321,7 +321,7 @@ const convertExternalMetric = (
     if (value === deployment) return '{{deployment}}';
     return services.includes(value) ? '{{service}}' : value;
   });
-  const metrics = [{ name, external, ...(labels === '' ? {} : { labels }), ...limits, ...pace }];
+  const metrics = [{ name, external, ...(labels === '' ? {} : { labels }), ...limits, ...timingConfig }];
   const text =
     "Converted to `external`, read from the API server in the release's namespace. Check that `labels` distinguishes canary from stable.";
   return validateConvertedMetric([buildChangedRow(field, text, { metrics })], conversionContext);

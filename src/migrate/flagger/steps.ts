@@ -98,7 +98,7 @@ const convertMatchConditions = (match: SourceField, provider: string): readonly 
 const convertIterationsToSteps = (analysis: SourceField, iterations: number, provider: string): StepConversion => {
   const intervalMs = iterations * readFlaggerIntervalMs(analysis);
   const cohortRows = convertMatchConditions(getSubfield(analysis, 'match'), provider);
-  const hasCohort = cohortRows.some(({ fate }) => fate === 'changed');
+  const hasCohort = cohortRows.some(({ status }) => status === 'changed');
   const text = hasCohort
     ? `Matched users get the canary for this many intervals. Then ${FALLBACK_WEIGHT_PERCENT}% of all traffic gets it for the same time, with analysis.`
     : `Flagger sent no general traffic to the canary. Now it gets ${FALLBACK_WEIGHT_PERCENT}% for this many intervals, and is compared with stable.`;

@@ -15,7 +15,7 @@ const MOVE_TEST_ADVICE = 'Move this test to a Job or workflow, and add it to `ch
 const GATE_WEBHOOK_NOTE = `The gate webhook is not called. ${APPROVAL_STEP_NOTE}`;
 
 /** The report note for each `type` of Flagger webhook. Source: flagger 1.44.0, pkg/controller/scheduler_hooks.go. */
-const WEBHOOK_MAPPINGS: Readonly<Record<string, readonly [make: typeof buildManualStepRow, text: string]>> = {
+const WEBHOOK_MAPPINGS: Readonly<Record<string, readonly [buildRow: typeof buildManualStepRow, text: string]>> = {
   'confirm-rollout': [buildManualStepRow, APPROVAL_BEFORE_JOB_NOTE],
   'pre-rollout': [buildManualStepRow, `${MOVE_TEST_ADVICE}, with \`at: start\`.`],
   rollout: [buildManualStepRow, `${MOVE_TEST_ADVICE}. It runs at each weight.`],

@@ -49,14 +49,14 @@ const withOriginalRangeIfNeeded = (query: string, range: string | undefined): st
   range !== undefined && isRangeSensitiveQuery(query) ? query.replaceAll('{{window}}', range) : query;
 
 const convertToQueryMetric = (sourceQuery: string, metric: ThresholdMetric): ConversionRow => {
-  const { name, field, limits, pace, range, series } = metric;
+  const { name, field, limits, timingConfig, range, series } = metric;
   const query = withOriginalRangeIfNeeded(sourceQuery, range);
   const isSingleSeries = isSingleSeriesQuery(query) || Object.keys(limits).length === 0;
   const metrics = (isSingleSeries ? [{ query, ...limits }] : aggregateToSingleSeries(query, metric)).map((keys) => ({
     name,
     language: 'promql',
     ...keys,
-    ...pace,
+    ...timingConfig,
     ...buildDryRunConfig(metric),
   }));
   if (isSingleSeries || series !== undefined) return buildConvertedRow(field, '`query`', { metrics });
@@ -76,10 +76,10 @@ const convertCanaryToStableRatio = (
   metric: ThresholdMetric,
   { names }: MetricConversionContext,
 ): ConversionRow | null => {
-  const { name, field, query, limits, pace, range } = metric;
+  const { name, field, query, limits, timingConfig, range } = metric;
   const { min, max } = limits;
   const root = stripParentheses(parseRootExpression(query));
-  if (names.isSwitch === true || root?.name !== 'BinaryExpr' || root.getChild('Div') === null) return null;
+  if (names.switchesSelector === true || root?.name !== 'BinaryExpr' || root.getChild('Div') === null) return null;
   const [canary = '', stable = ''] = listExpressionOperands(root).map((operand) =>
     getSyntaxNodeText(stripParentheses(operand), query),
   );
@@ -99,7 +99,7 @@ const convertCanaryToStableRatio = (
       language: 'promql',
       query: withOriginalRangeIfNeeded(mergedQuery.query, range),
       ...keys,
-      ...pace,
+      ...timingConfig,
       ...buildDryRunConfig(metric),
     },
   ];
@@ -114,13 +114,17 @@ export const convertPrometheusMetric = (
   metric: ThresholdMetric,
   conversionContext: MetricConversionContext,
 ): MetricConversion => {
-  const { name, field, limits, series, isLate } = metric;
+  const { name, field, limits, series, appliesAfterFirstWeight } = metric;
   const ratioRow = convertCanaryToStableRatio(metric, conversionContext);
   if (ratioRow !== null) return validateConvertedMetric([ratioRow], conversionContext);
   const rewrittenQuery = rewriteQueryForEitherVersion(metric.query, conversionContext.names);
   if (!rewrittenQuery.ok) return rewrittenQuery;
-  const { query, replaced, wasWider } = rewrittenQuery.value;
-  if ((wasWider || isLate === true) && (limits.min ?? 0) > NEAR_ZERO_THRESHOLD && isTrafficDependentTotal(query))
+  const { query, replacedLabels, includedStable } = rewrittenQuery.value;
+  if (
+    (includedStable || appliesAfterFirstWeight === true) &&
+    (limits.min ?? 0) > NEAR_ZERO_THRESHOLD &&
+    isTrafficDependentTotal(query)
+  )
     return problem(MINIMUM_ON_TOTAL_REASON);
   if (series === 'any' && Object.keys(limits).length > 1 && !isSingleSeriesQuery(query))
     return problem('it passes if any series is within a range. Rewrite the query to return one value');
@@ -134,10 +138,10 @@ export const convertPrometheusMetric = (
     const text = `Converted to \`requests\` and \`failures\`. ${COMPARED_WITH_STABLE_NOTE}`;
     rows.push(buildChangedRow(field, text, { metrics }));
   }
-  if (replaced.length > 0) {
-    const text = `The query now selects each version by pod or workload instead of ${formatBacktickList(replaced)}. The plan checks that your series have that label.`;
+  if (replacedLabels.length > 0) {
+    const text = `The query now selects each version by pod or workload instead of ${formatBacktickList(replacedLabels)}. The plan checks that your series have that label.`;
     rows.push(buildChangedRow(field, text));
   }
-  if (wasWider) rows.push(buildChangedRow(field, NARROWED_TO_CANARY_NOTE));
+  if (includedStable) rows.push(buildChangedRow(field, NARROWED_TO_CANARY_NOTE));
   return validateConvertedMetric(rows, conversionContext);
 };

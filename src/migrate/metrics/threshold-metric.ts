@@ -23,8 +23,8 @@ export interface ThresholdMetric {
   readonly query: string;
   readonly limits: ThresholdRange;
   /** The interval and the failure limit, which apply if the metric remains a `query` metric. */
-  readonly pace: ConfigValues;
-  readonly isDry: boolean;
+  readonly timingConfig: ConfigValues;
+  readonly isDryRun: boolean;
   /** The range of the original query, such as `1m`, which the `{{window}}` placeholder has replaced. */
   readonly range?: string;
   /**
@@ -33,28 +33,28 @@ export interface ThresholdMetric {
    */
   readonly series?: 'all' | 'any';
   /** True if the controller applied the limits only after the canary's first weight. */
-  readonly isLate?: boolean;
+  readonly appliesAfterFirstWeight?: boolean;
 }
 
 export interface MetricConversionContext {
-  readonly world: MigrationContext;
+  readonly migrationContext: MigrationContext;
   readonly names: CanaryIdentifiers;
 }
 
 export const COMPARED_WITH_STABLE_NOTE =
   'The canary is compared with stable, so it can be rolled back below your threshold, which is kept as `ceiling`.';
 
-export const buildDryRunConfig = ({ isDry }: Pick<ThresholdMetric, 'isDry'>): ConfigValues =>
-  isDry ? { 'dry-run': true } : {};
+export const buildDryRunConfig = ({ isDryRun }: Pick<ThresholdMetric, 'isDryRun'>): ConfigValues =>
+  isDryRun ? { 'dry-run': true } : {};
 
 /** Each metric is validated separately, so that an invalid one does not discard the others. */
 export const validateConvertedMetric = (
   rows: readonly ConversionRow[],
-  { world, names }: MetricConversionContext,
+  { migrationContext, names }: MetricConversionContext,
 ): MetricConversion => {
   const { config, inputs } = mergeRowsIntoConfig(rows);
   const baseConfig = { deployment: names.deployment, prometheus: 'https://example.com' };
-  const [issue] = validateGeneratedConfig({ ...baseConfig, ...config }, inputs, world.catalogue).issues;
+  const [issue] = validateGeneratedConfig({ ...baseConfig, ...config }, inputs, migrationContext.catalogue).issues;
   return issue === undefined ? ok(rows) : problem(issue.message);
 };
 

@@ -34,7 +34,7 @@ export interface SourceProvider {
   readonly type: string;
   readonly field: SourceField;
   readonly address: string;
-  readonly hasLogin: boolean;
+  readonly hasCredentials: boolean;
 }
 
 interface VendorConverter {
@@ -78,7 +78,7 @@ const VENDOR_CONVERTERS: Readonly<Record<string, VendorConverter>> = {
   },
   graphite: {
     inputs: (provider) =>
-      provider.hasLogin
+      provider.hasCredentials
         ? { 'store-url': formatSecretExpression('STORE_URL'), 'store-headers': formatSecretExpression('STORE_HEADERS') }
         : { 'store-url': getProviderUrlOrSecret(provider) },
     query: (sourceQuery) =>
@@ -117,7 +117,7 @@ export const explainUnsupportedProvider = (type: string): string | null => {
 const insertVersionPlaceholders = (
   query: string,
   store: string,
-  { deployment, services, byPods }: CanaryIdentifiers,
+  { deployment, services, sharesOneService }: CanaryIdentifiers,
 ): string => {
   const replaceName = (text: string, key: string, name: string, placeholder: string): string => {
     if (!isDnsSubdomain(name)) return text;
@@ -125,7 +125,7 @@ const insertVersionPlaceholders = (
     return text.replace(new RegExp(`(${prefixPattern})${name}(?![\\w*-])`, 'gi'), `$1${placeholder}`);
   };
   let result = replaceName(query, 'workload|deployment', deployment, '{{deployment}}');
-  if (byPods) return result;
+  if (sharesOneService) return result;
   for (const service of services) result = replaceName(result, '(?:kube|destination)_service', service, '{{service}}');
   return result;
 };
@@ -152,21 +152,21 @@ export const convertVendorMetric = (
     return problem(READS_STABLE_REASON);
   if (!hasPerVersionPlaceholder(query) || query.includes(CANARY_HASH_PLACEHOLDER))
     return problem(`${NO_VERSION_LABEL_REASON}. Rewrite it for \`store: ${store}\`, and select by \`{{deployment}}\``);
-  const { every: _, ...pace } = metric.pace;
-  const metrics = [{ name: metric.name, query, ...metric.limits, ...pace, ...buildDryRunConfig(metric) }];
+  const { every: _, ...timingConfig } = metric.timingConfig;
+  const metrics = [{ name: metric.name, query, ...metric.limits, ...timingConfig, ...buildDryRunConfig(metric) }];
   const inputs = { store, ...vendor.inputs(provider) };
   const secrets =
     Object.values(inputs)
       .join()
       .match(/(?<=secrets\.)\w+/g) ?? [];
   const text = `Converted to a \`query\` for \`store: ${store}\`, measured over one-minute buckets. Check any threshold on a sum. Use \`requests\` and \`failures\` to compare with stable instead.`;
-  const { isShared, canaryService } = conversionContext.names;
+  const { sharesLabelsWithStable, canaryService } = conversionContext.names;
   const selectsCanary = [CANARY_HASH_PLACEHOLDER, canaryService || CANARY_HASH_PLACEHOLDER].some((name) =>
     metric.query.includes(name),
   );
-  const wasWider = !selectsCanary && (isShared === true || !query.includes('{{deployment}}'));
+  const includedStable = !selectsCanary && (sharesLabelsWithStable === true || !query.includes('{{deployment}}'));
   const rows: ConversionRow[] = [{ ...buildChangedRow(metric.field, text, { metrics }), inputs }];
-  if (wasWider) rows.push(buildChangedRow(metric.field, NARROWED_TO_CANARY_NOTE));
+  if (includedStable) rows.push(buildChangedRow(metric.field, NARROWED_TO_CANARY_NOTE));
   if (secrets.length > 0) {
     const secretsNote = `Create the secrets ${formatBacktickList(secrets)}.${vendor.note ?? ''}`;
     rows.push(markRowAsRemark(buildManualStepRow(provider.field, secretsNote)));

@@ -16,15 +16,15 @@ export interface CanaryIdentifiers {
   /** The labels that only the canary's pods have. */
   readonly labels: Readonly<Record<string, string>>;
   /** True if one Service selects both versions, so that only pod labels distinguish them. */
-  readonly byPods: boolean;
+  readonly sharesOneService: boolean;
   /** The Service that selects only stable's pods. Unset for Flagger, where it is `NAME-primary`. */
   readonly stableService?: string;
   /** True if the Service's selector is switched, so that the versions never serve users at the same time. */
-  readonly isSwitch?: boolean;
+  readonly switchesSelector?: boolean;
   /** The Service that selects only the canary's pods. */
   readonly canaryService?: string;
   /** True if stable's pods have the same workload and app labels as the canary's, as they do under an Argo Rollout. */
-  readonly isShared?: boolean;
+  readonly sharesLabelsWithStable?: boolean;
 }
 
 export interface SourceLabelMatcher {
@@ -111,7 +111,7 @@ const rewriteServiceMatcher = (
   if (value === undefined || metric.startsWith('nginx_ingress')) return null;
   const isRouterLabel =
     PROXY_METRIC_PATTERN.test(metric) || /^(?:destination|dst|backend|authority)/.test(matcher.label);
-  if (names.byPods || !isRouterLabel) return buildPodLabelMatcher(metric);
+  if (names.sharesOneService || !isRouterLabel) return buildPodLabelMatcher(metric);
   if (!hasWildcardAfterPlaceholder(value)) return formatSourceLabelMatcher({ ...matcher, value });
   const canaryExclusion = { ...matcher, operator: '!~', value: '.*{{service}}-canary.*' };
   return `${formatSourceLabelMatcher({ ...matcher, value })}, ${formatSourceLabelMatcher(canaryExclusion)}`;
@@ -148,7 +148,8 @@ const selectsOnlyCanary = ({ label, operator, value }: SourceLabelMatcher, names
   if (operator.startsWith('!')) return /primary|stable/.test(value);
   if (value.includes(CANARY_HASH_PLACEHOLDER) || names.labels[label] === value) return true;
   if (replaceNameInLabelValue(value, names.canaryService ?? '', '') !== null) return true;
-  if (names.isShared === true || replaceNameInLabelValue(value, names.deployment, '') === null) return false;
+  if (names.sharesLabelsWithStable === true || replaceNameInLabelValue(value, names.deployment, '') === null)
+    return false;
   // Flagger's primary is named `NAME-primary`, which only a trailing wildcard matches. The Service `NAME` does not
   // belong to the canary.
   const isExactWorkloadLabel =
@@ -172,9 +173,9 @@ const compactQueryWhitespace = (query: string): string =>
 export interface VersionNeutralQuery {
   readonly query: string;
   /** The labels whose matchers were replaced with matchers on a different label. */
-  readonly replaced: readonly string[];
+  readonly replacedLabels: readonly string[];
   /** True if the original query measured stable or both versions together, instead of only the canary. */
-  readonly wasWider: boolean;
+  readonly includedStable: boolean;
 }
 
 export const NO_VERSION_LABEL_REASON =
@@ -235,9 +236,9 @@ export const rewriteQueryForEitherVersion = (
       .filter(({ label, replacement }) => replacement?.startsWith(`${label}=`) === false)
       .map(({ label }) => label),
   );
-  const wasWider = !matchers.some((matcher) => selectsOnlyCanary(matcher, names));
+  const includedStable = !matchers.some((matcher) => selectsOnlyCanary(matcher, names));
   if (hasPerVersionPlaceholder(query) && !query.includes(CANARY_HASH_PLACEHOLDER))
-    return ok({ query, replaced: [...replacedLabels], wasWider });
+    return ok({ query, replacedLabels: [...replacedLabels], includedStable });
   if (query.includes('nginx_ingress'))
     return problem(
       'ingress-nginx labels canary and stable differently, so one query cannot cover both. Use `preset: nginx`',
@@ -257,7 +258,7 @@ export const mergeCanaryAndStableQueries = (
   names: CanaryIdentifiers,
 ): VersionNeutralQuery | null => {
   const canaryQuery = rewriteQueryForEitherVersion(canary, names);
-  if (!canaryQuery.ok || canaryQuery.value.wasWider) return null;
+  if (!canaryQuery.ok || canaryQuery.value.includedStable) return null;
   const stableAsCanary = [
     stable.replaceAll(STABLE_HASH_PLACEHOLDER, CANARY_HASH_PLACEHOLDER),
     stable.replaceAll('-primary', ''),

@@ -8,7 +8,7 @@ export interface GeneratedFileNaming {
   /** The release's name, which is safe to use in a file name. */
   readonly name: string;
   /** True if only one release is converted, so that it can use the default config file path. */
-  readonly isAlone: boolean;
+  readonly isOnlyRelease: boolean;
   /** The reference to this action for `uses:`, taken from the workflow that runs `migrate`. */
   readonly action: string;
 }
@@ -64,10 +64,10 @@ export const buildMigrationFiles = (
   naming: GeneratedFileNaming,
   hasRollback: boolean,
 ): readonly ConfigFile[] => {
-  const { name, isAlone } = naming;
-  const path = isAlone ? GENERATED_CONFIG_PATH : `.github/canary/${name}.yml`;
+  const { name, isOnlyRelease } = naming;
+  const path = isOnlyRelease ? GENERATED_CONFIG_PATH : `.github/canary/${name}.yml`;
   const stepInputs = {
-    ...(isAlone ? {} : { config: path }),
+    ...(isOnlyRelease ? {} : { config: path }),
     ...inputs,
     kubeconfig: toActionsExpression('secrets.KUBECONFIG'),
   };

@@ -8,10 +8,16 @@ import type { Json } from '../../util/units.ts';
 import { buildManualStepRow, type ConfigValues, type ConversionRow, type StepInputValues } from '../row.ts';
 import { GENERATED_CONFIG_PATH, validateGeneratedConfig } from './check.ts';
 
+/** The content of the config file, and the inputs of the workflow step. */
+interface MergedSettings {
+  readonly config: ConfigValues;
+  readonly inputs: StepInputValues;
+}
+
 export interface ValidatedRows {
   readonly rows: readonly ConversionRow[];
-  /** The merged config file and step inputs. Null if the rows do not yield a valid configuration. */
-  readonly keys: { readonly config: ConfigValues; readonly inputs: StepInputValues } | null;
+  /** Null if the rows do not yield a valid configuration. */
+  readonly settings: MergedSettings | null;
   readonly warnings: readonly string[];
 }
 
@@ -88,7 +94,7 @@ const withoutMetricLanguage = (config: ConfigValues): ConfigValues => {
   return { ...config, metrics: metrics.map(({ language: _, ...metric }) => metric) };
 };
 
-export const mergeRowsIntoConfig = (rows: readonly ConversionRow[]): NonNullable<ValidatedRows['keys']> => {
+export const mergeRowsIntoConfig = (rows: readonly ConversionRow[]): MergedSettings => {
   const config = mergeSettings(rows.map((row) => row.config ?? {}));
   const inputs = mergeSettings(rows.map((row) => row.inputs ?? {})) as StepInputValues;
   const fullConfig = 'store' in inputs ? config : withoutMetricLanguage(config);
@@ -119,17 +125,21 @@ export const mergeAndValidateRows = (
   catalogue: AdapterCatalog,
 ): ValidatedRows => {
   const rows = withSingleRouter(withoutConflictingSettings(sourceRows), catalogue);
-  const keys = mergeRowsIntoConfig(rows);
-  if (!rows.some((row) => 'deployment' in getRowSettings(row))) return { rows, keys: null, warnings: [] };
-  const { issues, warnings } = validateGeneratedConfig(keys.config, keys.inputs, catalogue);
+  const settings = mergeRowsIntoConfig(rows);
+  if (!rows.some((row) => 'deployment' in getRowSettings(row))) return { rows, settings: null, warnings: [] };
+  const { issues, warnings } = validateGeneratedConfig(settings.config, settings.inputs, catalogue);
   const [issue] = issues;
-  if (issue === undefined) return { rows, keys, warnings };
+  if (issue === undefined) return { rows, settings, warnings };
   const key = getFindingSettingName(issue);
   const text = `The converted \`${key}\` would be invalid. ${issue.message}.`;
   const setsInvalidKey = (row: ConversionRow): boolean => key in getRowSettings(row);
   if (!rows.some(setsInvalidKey))
-    return { rows: [...rows, ...rows.slice(0, 1).map((row) => toManualStepRow(row, text))], keys: null, warnings: [] };
+    return {
+      rows: [...rows, ...rows.slice(0, 1).map((row) => toManualStepRow(row, text))],
+      settings: null,
+      warnings: [],
+    };
   const remainingRows = rows.map((row) => (setsInvalidKey(row) ? toManualStepRow(row, `Not converted. ${text}`) : row));
-  if (ESSENTIAL_SETTINGS.includes(key)) return { rows: remainingRows, keys: null, warnings: [] };
+  if (ESSENTIAL_SETTINGS.includes(key)) return { rows: remainingRows, settings: null, warnings: [] };
   return mergeAndValidateRows(remainingRows, catalogue);
 };

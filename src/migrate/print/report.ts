@@ -4,7 +4,7 @@ import { SUMMARY_SIZE_LIMIT } from '../../report/document.ts';
 import { toMarkdownCodeBlock, toMarkdownInlineCode } from '../../report/escape.ts';
 import { inlineTextToMarkdown, messageToInlineText } from '../../report/inline.ts';
 import { createSecretFragmentRedactor } from '../../util/redact.ts';
-import { renderCutoverScript } from '../leave/cutover-script.ts';
+import { renderCutoverScript } from '../cutover/script.ts';
 import { formatFieldLocation, formatSourceFieldPath } from '../read/field.ts';
 import type { ConversionRow, ConversionStatus } from '../row.ts';
 import type { ConvertedRelease, MigrationResult } from '../translate.ts';
@@ -36,13 +36,13 @@ const formatRowLocation = ({ field }: ConversionRow): string =>
 /** Groups the rows of one status in file order. Fields with the same note share one table row. */
 const groupRowsByNote = (
   rows: readonly ConversionRow[],
-  fate: ConversionStatus,
+  status: ConversionStatus,
 ): readonly (readonly [note: string, places: readonly string[]])[] => {
   const locationsWithNotes = new Set(
-    fate === 'carried' ? rows.filter((row) => row.fate !== fate).map(formatRowLocation) : [],
+    status === 'carried' ? rows.filter((row) => row.status !== status).map(formatRowLocation) : [],
   );
   const sortedRows = rows
-    .filter((row) => row.fate === fate && !locationsWithNotes.has(formatRowLocation(row)))
+    .filter((row) => row.status === status && !locationsWithNotes.has(formatRowLocation(row)))
     .sort((a, b) => formatFieldLocation(a.field).localeCompare(formatFieldLocation(b.field), 'en', { numeric: true }));
   return [...Map.groupBy(sortedRows, (row) => row.text)].map(([note, noteRows]) => [
     note,
@@ -53,10 +53,10 @@ const groupRowsByNote = (
 /** Renders the rows of one status as a table, or as indented lines for the log. Returns null if there are none. */
 const renderRowsWithStatus = (
   rows: readonly ConversionRow[],
-  fate: ConversionStatus,
+  status: ConversionStatus,
   isForLog: boolean,
 ): string | null => {
-  const groups = groupRowsByNote(rows, fate);
+  const groups = groupRowsByNote(rows, status);
   if (groups.length === 0) return null;
   if (isForLog) return groups.map(([note, places]) => `${places.join('\n')}\n    ${toMarkdownProse(note)}`).join('\n');
   return formatMarkdownTable([
@@ -67,8 +67,8 @@ const renderRowsWithStatus = (
 
 const renderConversionTables = ({ rows }: ConvertedRelease, isForLog: boolean): readonly string[] => {
   const blocks: string[] = [];
-  for (const [fate, title] of SECTION_TITLES) {
-    const table = renderRowsWithStatus(rows, fate, isForLog);
+  for (const [status, title] of SECTION_TITLES) {
+    const table = renderRowsWithStatus(rows, status, isForLog);
     if (table !== null) blocks.push(`#### ${title}`, table);
   }
   if (isForLog) return blocks;
@@ -78,21 +78,21 @@ const renderConversionTables = ({ rows }: ConvertedRelease, isForLog: boolean): 
 };
 
 const renderCutoverSection = (migration: ConvertedRelease): readonly string[] => {
-  const { leaving, tool } = migration;
+  const { cutover, tool } = migration;
   if (!needsControllerCutover(migration)) return [];
   const title = `#### Cutover from ${tool}`;
   const deletionWarning = `Do not simply delete the ${tool === 'Flagger' ? 'Canary' : 'Rollout'}, because that also deletes the serving pods.`;
-  if (leaving === null)
+  if (cutover === null)
     return [title, `${deletionWarning} Run \`migrate\` with \`from: cluster\` to get a cutover script.`];
-  if (!leaving.ok)
-    return [title, `⚠️ No cutover script was generated. ${toMarkdownProse(leaving.problem)} ${deletionWarning}`];
-  const { before, after } = leaving.value;
+  if (!cutover.ok)
+    return [title, `⚠️ No cutover script was generated. ${toMarkdownProse(cutover.problem)} ${deletionWarning}`];
+  const { before, after } = cutover.value;
   return [
     title,
     'Before:',
     formatBulletList(['Pause releases, and make sure there is capacity for a second set of pods.', ...before]),
     'Save this script and run it with `sh`. It stops at the first failing command, and traffic is served at every point. After a failure, fix the cause and continue manually from that line.',
-    toMarkdownCodeBlock(renderCutoverScript(leaving.value), 'sh'),
+    toMarkdownCodeBlock(renderCutoverScript(cutover.value), 'sh'),
     'Afterwards:',
     formatBulletList([...after, 'Run the workflow, review the plan, then remove `command: plan`.']),
   ];
@@ -122,9 +122,9 @@ export const formatMigrationHeadline = ({ migrations }: MigrationResult): string
 /** Credential fields are never quoted in the report. This masks credentials that appear in other fields. */
 const redactCredentials = (block: string): string => createSecretFragmentRedactor(findCredentialsInText(block))(block);
 
-const renderMigrationReportBlocks = (translation: MigrationResult, isForLog: boolean): readonly string[] => {
-  const { migrations, skipped } = translation;
-  const blocks = [`⚪ **${formatMigrationHeadline(translation)}**`];
+const renderMigrationReportBlocks = (result: MigrationResult, isForLog: boolean): readonly string[] => {
+  const { migrations, skipped } = result;
+  const blocks = [`⚪ **${formatMigrationHeadline(result)}**`];
   for (const migration of migrations) blocks.push(renderConvertedRelease(migration, isForLog));
   if (skipped.length > 0) {
     const lines = skipped.map(({ place, why }) => `- ${toMarkdownInlineCode(place)}: ${toMarkdownProse(why)}`);
@@ -137,10 +137,10 @@ const renderMigrationReportBlocks = (translation: MigrationResult, isForLog: boo
 };
 
 /** Renders as many whole releases as fit into the job summary's size limit. */
-export const renderMigrationSummary = (translation: MigrationResult): string => {
+export const renderMigrationSummary = (result: MigrationResult): string => {
   const blocks: string[] = [];
   let remainingSize = SUMMARY_SIZE_LIMIT.maximum;
-  for (const block of renderMigrationReportBlocks(translation, false)) {
+  for (const block of renderMigrationReportBlocks(result, false)) {
     remainingSize -= SUMMARY_SIZE_LIMIT.size(block);
     if (remainingSize < 0) {
       blocks.push(
@@ -154,5 +154,5 @@ export const renderMigrationSummary = (translation: MigrationResult): string => 
 };
 
 /** Renders the migration report as Markdown without tables, whose rows would be too wide for a console. */
-export const renderMigrationLog = (translation: MigrationResult): string =>
-  renderMigrationReportBlocks(translation, true).slice(1).join('\n\n');
+export const renderMigrationLog = (result: MigrationResult): string =>
+  renderMigrationReportBlocks(result, true).slice(1).join('\n\n');

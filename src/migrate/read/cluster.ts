@@ -121,7 +121,7 @@ const readRelatedObjects = async (
   return {
     sources: flattenListedSources([...templates, ...cutoverListings, ...controller]),
     skipped: describeFailedListings(templates),
-    unlisted: new Map(
+    unlistedByNamespace: new Map(
       [...failedByNamespace].map(([namespace, listings]) => [namespace, listings.map(({ resource }) => resource)]),
     ),
   };

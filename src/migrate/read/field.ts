@@ -15,7 +15,7 @@ export interface SourceObject {
   readonly file: string | null;
   readonly content: unknown;
   /** Returns the line number of a field, or of its nearest existing parent. */
-  readonly lineOf: (path: SourceFieldPath) => number | null;
+  readonly findLine: (path: SourceFieldPath) => number | null;
 }
 
 /** A field of a source object, with its path. The field need not exist, in which case `value` is undefined. */
@@ -85,4 +85,4 @@ export const formatSourceTitle = ({ type, namespace, name }: SourceObject): stri
  * and name are used.
  */
 export const formatFieldLocation = ({ source, path }: SourceField): string =>
-  source.file === null ? formatSourceTitle(source) : `${source.file}:${source.lineOf(path) ?? 1}`;
+  source.file === null ? formatSourceTitle(source) : `${source.file}:${source.findLine(path) ?? 1}`;

@@ -91,7 +91,7 @@ const isRelevantDocument = (text: string): boolean =>
 export const createSourceObject = (
   content: unknown,
   file: string | null = null,
-  lineOf: SourceObject['lineOf'] = () => null,
+  findLine: SourceObject['findLine'] = () => null,
 ): SourceObject => {
   const { apiVersion, kind, metadata, jobs, runs } = asRecord(content);
   const { name, generateName, namespace } = asRecord(metadata);
@@ -102,7 +102,7 @@ export const createSourceObject = (
     namespace: asString(namespace) || null,
     file,
     content,
-    lineOf,
+    findLine,
   };
 };
 

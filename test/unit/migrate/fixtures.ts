@@ -25,7 +25,7 @@ export const getMigratedInputs = ({ migrations }: MigrationResult) =>
 export const formatMigrationRows = ({ migrations }: MigrationResult, status: ConversionStatus): string =>
   migrations
     .flatMap(({ rows }) => rows)
-    .filter((row) => row.fate === status)
+    .filter((row) => row.status === status)
     .map(({ field, text }) => `${formatFieldLocation(field)} ${formatSourceFieldPath(field)}: ${text}`)
     .join('\n');
 

@@ -60,7 +60,7 @@ describe('rewriteQueryForEitherVersion', () => {
     services: ['web', 'web-canary'],
     apps: ['front'],
     labels: { role: 'canary' },
-    byPods: false,
+    sharesOneService: false,
   };
 
   test.each([
@@ -98,7 +98,7 @@ describe('rewriteQueryForEitherVersion', () => {
 
   test('selects by workload instead of by a Service that both versions share', () => {
     expect(
-      rewriteQueryForEitherVersion('istio_x{destination_service_name="web"}', { ...names, byPods: true }),
+      rewriteQueryForEitherVersion('istio_x{destination_service_name="web"}', { ...names, sharesOneService: true }),
     ).toMatchObject({
       value: { query: 'istio_x{destination_workload="{{deployment}}"}' },
     });

@@ -189,7 +189,7 @@ describe.each(
     for (const document of documents) visit(document, (_, node) => void (isMap(node) && node.set('novelty', 'x')));
     const rows = migrateFromYaml(documents.map(String).join('')).migrations.flatMap((migration) => migration.rows);
     const reportedFields = rows
-      .filter(({ fate, isRemark }) => fate !== 'carried' && !isRemark)
+      .filter(({ status, isRemark }) => status !== 'carried' && !isRemark)
       .map(({ field }) => field);
     const listLeafPaths = (value: unknown, path: string): readonly string[] =>
       typeof value === 'object' && value !== null

@@ -23,7 +23,6 @@ import {
   isSourceOwnedBy,
 } from '../read/sources.ts';
 import type { MigrationContext } from '../release.ts';
-import type { SourceObjectRef } from './cutover-script.ts';
 import {
   buildCutoverRoutePatches,
   explainRemainingServiceReference,
@@ -31,6 +30,7 @@ import {
   type RoutePatch,
   selectNonEmptyRoutePatches,
 } from './routes.ts';
+import type { SourceObjectRef } from './script.ts';
 
 // Argo Rollouts manages this label and this annotation. Source: argo-rollouts 9f8d111, service/service.go and
 // rollout/trafficrouting/istio/controller.go.
@@ -49,7 +49,7 @@ export interface ArgoCutoverState {
   /** The Services that select the Rollout's pods and no other pods. */
   readonly exclusiveServices: readonly SourceObject[];
   readonly destinationRule: SourceObject | null;
-  readonly rerouted: readonly RoutePatch[];
+  readonly routePatches: readonly RoutePatch[];
   /** The canary Service, if nothing refers to it after the cutover. */
   readonly unusedServices: readonly SourceObject[];
 }
@@ -168,7 +168,7 @@ export const collectArgoCutoverState = (rollout: SourceObject, context: Migratio
   const routes = listRouteSources(context).filter(
     (route) => !(isSourceOwnedBy(route, rollout) && route.type.startsWith('Ingress.')),
   );
-  const rerouted = buildCutoverRoutePatches(routes, {
+  const routePatches = buildCutoverRoutePatches(routes, {
     from: stable,
     to: stable,
     canary,
@@ -177,12 +177,12 @@ export const collectArgoCutoverState = (rollout: SourceObject, context: Migratio
   // If no route to the canary Service was found, an unread route, for example in another namespace, may still refer to
   // it.
   const isRouteRead =
-    selectNonEmptyRoutePatches(rerouted).length > 0 || routes.length < listRouteSources(context).length;
+    selectNonEmptyRoutePatches(routePatches).length > 0 || routes.length < listRouteSources(context).length;
   const hasRouter = isFieldSet(getSubfield(getRolloutStrategy(rollout), 'trafficRouting'));
   const isUnusedCanaryService = (source: SourceObject): boolean =>
     isSourceOfKind(source, SERVICE) &&
     source.name === canary &&
-    explainRemainingServiceReference(rerouted, canary) === null;
+    explainRemainingServiceReference(routePatches, canary) === null;
   return {
     rollout,
     deployment: {
@@ -196,7 +196,7 @@ export const collectArgoCutoverState = (rollout: SourceObject, context: Migratio
       listPodsSelectedByService(service, sources).every(belongsToRollout),
     ),
     destinationRule: rule,
-    rerouted,
+    routePatches,
     unusedServices: isRouteRead || !hasRouter ? sources.filter(isUnusedCanaryService) : [],
   };
 };

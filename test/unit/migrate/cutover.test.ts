@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { quoteForPosixShell, renderCutoverScript } from '../../../src/migrate/leave/cutover-script.ts';
+import { quoteForPosixShell, renderCutoverScript } from '../../../src/migrate/cutover/script.ts';
 import { createSourceObject } from '../../../src/migrate/read/sources.ts';
 import { convertAllReleases } from '../../../src/migrate/translate.ts';
 import {
@@ -19,7 +19,7 @@ const renderCutoverInstructions = (objects: Readonly<Record<string, object>>): s
   const cutover = convertAllReleases(
     { sources: Object.values(objects).map((object) => createSourceObject(object)), skipped: [] },
     TEST_MIGRATION_REQUEST,
-  ).migrations[0]?.leaving;
+  ).migrations[0]?.cutover;
   if (!cutover?.ok) return `no order: ${cutover?.problem}`;
   return `${[...cutover.value.before, renderCutoverScript(cutover.value), ...cutover.value.after].join('\n\n')}\n`;
 };

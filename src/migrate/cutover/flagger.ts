@@ -23,6 +23,14 @@ import {
 } from '../read/sources.ts';
 import type { MigrationContext } from '../release.ts';
 import {
+  buildCutoverRoutePatches,
+  buildRoutePatchCommands,
+  explainRemainingServiceReference,
+  listRouteSources,
+  type RoutePatch,
+  selectNonEmptyRoutePatches,
+} from './routes.ts';
+import {
   buildPinAutoscalerCommand,
   buildRestoreAutoscalerCommands,
   buildScaleAndWaitCommands,
@@ -38,15 +46,7 @@ import {
   formatLiveValueLookup,
   GUARD_STEP_DESCRIPTION,
   type SourceObjectRef,
-} from './cutover-script.ts';
-import {
-  buildCutoverRoutePatches,
-  buildRoutePatchCommands,
-  explainRemainingServiceReference,
-  listRouteSources,
-  type RoutePatch,
-  selectNonEmptyRoutePatches,
-} from './routes.ts';
+} from './script.ts';
 
 // Plans the cutover from Flagger. The objects that Flagger creates and owns are defined in flagger 1.44.0,
 // pkg/canary/deployment_controller.go and pkg/router/.
@@ -57,7 +57,7 @@ interface FlaggerCutoverState {
   readonly primary: SourceObject;
   /** All objects that were read from the Canary's namespace. */
   readonly sources: readonly SourceObject[];
-  readonly rerouted: readonly RoutePatch[];
+  readonly routePatches: readonly RoutePatch[];
   /** The objects that Flagger created and that are unused after the cutover. */
   readonly unusedObjects: readonly SourceObject[];
 }
@@ -169,26 +169,27 @@ const listUnsharedPrimaryConfigs = ({ canary, sources }: FlaggerCutoverState): r
 };
 
 const buildFlaggerCutoverSteps = (state: FlaggerCutoverState): readonly CutoverStep[] => {
-  const { canary, target, primary, sources, rerouted, unusedObjects } = state;
+  const { canary, target, primary, sources, routePatches, unusedObjects } = state;
   const autoscalers = findWorkloadAutoscalers(target, sources);
   const primaryAutoscalers = findWorkloadAutoscalers(primary, sources).filter((autoscaler) =>
     isSourceOwnedBy(autoscaler, canary),
   );
-  const guards = [target, ...selectNonEmptyRoutePatches(rerouted).map(({ route }) => route)].map((source) =>
+  const guards = [target, ...selectNonEmptyRoutePatches(routePatches).map(({ route }) => route)].map((source) =>
     buildUnchangedGuardCommand(source, 'metadata.generation'),
   );
   return [
-    { why: GUARD_STEP_DESCRIPTION, commands: [buildUnchangedGuardCommand(canary, 'status.phase'), ...guards] },
+    { description: GUARD_STEP_DESCRIPTION, commands: [buildUnchangedGuardCommand(canary, 'status.phase'), ...guards] },
     {
-      why: "Stop if a ConfigMap or Secret differs from the primary's copy, because that change was never promoted.",
+      description:
+        "Stop if a ConfigMap or Secret differs from the primary's copy, because that change was never promoted.",
       commands: listTrackedConfigs(canary).map((key) => buildChecksumCompareCommand(canary, key)),
     },
     {
-      why: 'Delete the Canary and orphan its objects. The primary keeps serving.',
+      description: 'Delete the Canary and orphan its objects. The primary keeps serving.',
       commands: buildDeleteCanaryCommands(canary),
     },
     {
-      why: "Scale your Deployment to the primary's replica count.",
+      description: "Scale your Deployment to the primary's replica count.",
       commands: [
         `replicas=${formatLiveValueLookup(primary, 'spec.replicas')}`,
         ...autoscalers.map(buildPinAutoscalerCommand),
@@ -196,22 +197,22 @@ const buildFlaggerCutoverSteps = (state: FlaggerCutoverState): readonly CutoverS
       ],
     },
     {
-      why: 'Point the Services and route at it, and wait for proxies to update.',
+      description: 'Point the Services and route at it, and wait for proxies to update.',
       commands: [
         ...buildCopyTrafficPolicyCommands(state),
         ...buildServiceSelectorPatches(state),
-        ...buildRoutePatchCommands(rerouted),
+        ...buildRoutePatchCommands(routePatches),
         DRAIN_COMMAND,
       ],
     },
     {
-      why: "Delete Flagger's objects, which no longer get traffic.",
+      description: "Delete Flagger's objects, which no longer get traffic.",
       commands: [...unusedObjects, ...primaryAutoscalers, primary, ...listUnsharedPrimaryConfigs(state)].map((source) =>
         formatKubectlCommand('delete', source),
       ),
     },
     {
-      why: "Re-enable your autoscaler with the primary's replica range.",
+      description: "Re-enable your autoscaler with the primary's replica range.",
       commands: autoscalers.flatMap((autoscaler) =>
         buildRestoreAutoscalerCommands(
           autoscaler,
@@ -253,16 +254,16 @@ export const planFlaggerCutover = (
   const canaryRoutes = listRouteSources(context).filter(
     (route) => isSourceOwnedBy(route, canary) && /^(?:Ingress|ApisixRoute)\./.test(route.type),
   );
-  const rerouted = buildCutoverRoutePatches(
+  const routePatches = buildCutoverRoutePatches(
     listRouteSources(context).filter((route) => !canaryRoutes.includes(route)),
     rerouting,
   );
   // If no route was found, requests may reach the primary by an unknown path, so a cutover is unsafe.
-  if (provider !== 'kubernetes' && canaryRoutes.length === 0 && selectNonEmptyRoutePatches(rerouted).length === 0)
+  if (provider !== 'kubernetes' && canaryRoutes.length === 0 && selectNonEmptyRoutePatches(routePatches).length === 0)
     return problem(NO_ROUTE_REASON);
 
   const services = [rerouting.canary, rerouting.from].filter((name) => name !== rerouting.to);
-  const unreferencedServices = services.filter((name) => explainRemainingServiceReference(rerouted, name) === null);
+  const unreferencedServices = services.filter((name) => explainRemainingServiceReference(routePatches, name) === null);
   const unusedObjects = [
     ...canaryRoutes,
     ...sources.filter(
@@ -280,9 +281,9 @@ export const planFlaggerCutover = (
       ...buildSuspendSyncNotes([canary, target]),
       `Find everything other than this namespace's routes that refers to \`${rerouting.from}\` or its label, such as clients, policies, PodDisruptionBudgets and monitors. Make it cover \`${target.name}\` too.`,
     ],
-    moves: buildFlaggerCutoverSteps({ canary, target, primary, sources, rerouted, unusedObjects }),
+    steps: buildFlaggerCutoverSteps({ canary, target, primary, sources, routePatches, unusedObjects }),
     after: [
-      ...services.flatMap((name) => explainRemainingServiceReference(rerouted, name) ?? []),
+      ...services.flatMap((name) => explainRemainingServiceReference(routePatches, name) ?? []),
       'Remove the Canary from your manifests. Give the Deployment `replicas` or an autoscaler.',
       ...keptObjects.map(
         (source) =>

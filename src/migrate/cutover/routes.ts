@@ -22,7 +22,7 @@ import {
   type SourceObject,
 } from '../read/field.ts';
 import type { MigrationContext } from '../release.ts';
-import { formatKubectlPatch } from './cutover-script.ts';
+import { formatKubectlPatch } from './script.ts';
 
 export interface BackendRewrite {
   /** The Service that currently gets the traffic. `to` is the Service that gets it after the cutover. */

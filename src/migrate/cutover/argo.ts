@@ -32,6 +32,12 @@ import {
   withoutRolloutsHashLabel,
 } from './argo-state.ts';
 import {
+  buildRoutePatchCommands,
+  explainRemainingServiceReference,
+  selectNonEmptyRoutePatches,
+  toFieldJsonPointer,
+} from './routes.ts';
+import {
   buildPinAutoscalerCommand,
   buildRestoreAutoscalerCommands,
   buildScaleAndWaitCommands,
@@ -48,13 +54,7 @@ import {
   formatPatchWithShellVariables,
   GUARD_STEP_DESCRIPTION,
   quoteForPosixShell,
-} from './cutover-script.ts';
-import {
-  buildRoutePatchCommands,
-  explainRemainingServiceReference,
-  selectNonEmptyRoutePatches,
-  toFieldJsonPointer,
-} from './routes.ts';
+} from './script.ts';
 
 /**
  * The script reads the pod template from the Rollout when it runs. The template may hold secrets, so it is not printed.
@@ -137,7 +137,7 @@ const buildDetachRolloutCommands = ({
   rollout,
   services,
   destinationRule,
-  rerouted,
+  routePatches,
 }: ArgoCutoverState): readonly string[] => {
   const labels = getStableMetadataLabels(rollout);
   const strategy = { canary: Object.keys(labels).length > 0 ? { stableMetadata: { labels } } : {} };
@@ -151,11 +151,11 @@ const buildDetachRolloutCommands = ({
     );
   }
   // A TrafficSplit is owned by the Rollout, and would be garbage-collected with it.
-  for (const { route } of rerouted) {
+  for (const { route } of routePatches) {
     if (!isSourceOwnedBy(route, rollout)) continue;
     commands.push(formatKubectlPatch(route, [buildRemoveOperation('/metadata/ownerReferences')]));
   }
-  commands.push(...buildRoutePatchCommands(rerouted));
+  commands.push(...buildRoutePatchCommands(routePatches));
   if (destinationRule !== null) commands.push(...buildUnpinSubsetsCommands(destinationRule));
   return commands;
 };
@@ -174,43 +174,44 @@ const buildDrainRolloutPodsCommands = ({ deployment, exclusiveServices }: ArgoCu
 };
 
 const buildArgoCutoverSteps = (state: ArgoCutoverState): readonly CutoverStep[] => {
-  const { rollout, deployment, sources, exclusiveServices, rerouted, unusedServices } = state;
+  const { rollout, deployment, sources, exclusiveServices, routePatches, unusedServices } = state;
   const scaleTargetRef = { apiVersion: DEPLOYMENT.apiVersion, kind: DEPLOYMENT.kind, name: deployment.name };
-  const routeGuards = selectNonEmptyRoutePatches(rerouted).map(({ route }) =>
+  const routeGuards = selectNonEmptyRoutePatches(routePatches).map(({ route }) =>
     buildUnchangedGuardCommand(route, 'metadata.generation'),
   );
   return [
     {
-      why: GUARD_STEP_DESCRIPTION,
+      description: GUARD_STEP_DESCRIPTION,
       commands: [buildUnchangedGuardCommand(rollout, 'status.phase', 'status.currentPodHash'), ...routeGuards],
     },
     {
-      why: "Start the Deployment with the Rollout's pod template and replica count.",
+      description: "Start the Deployment with the Rollout's pod template and replica count.",
       commands: buildStartDeploymentCommands(state),
     },
     {
-      why: 'Detach the Services and route from the Rollout. Both sets of pods serve traffic.',
+      description: 'Detach the Services and route from the Rollout. Both sets of pods serve traffic.',
       commands: buildDetachRolloutCommands(state),
     },
     {
-      why: "Point the Services at the Deployment's pods only, and wait for proxies to update.",
+      description: "Point the Services at the Deployment's pods only, and wait for proxies to update.",
       commands: buildDrainRolloutPodsCommands(state),
     },
     {
-      why: 'Delete the Rollout, its pods and the objects that only it used.',
+      description: 'Delete the Rollout, its pods and the objects that only it used.',
       commands: [
         formatKubectlCommand('delete', rollout, '--cascade=foreground'),
         ...unusedServices.map((service) => formatKubectlCommand('delete', service)),
       ],
     },
     {
-      why: "Restore the Services' original selectors. Do not skip this, or they will not select the next version.",
+      description:
+        "Restore the Services' original selectors. Do not skip this, or they will not select the next version.",
       commands: exclusiveServices
         .filter((service) => !unusedServices.includes(service))
         .map((service) => formatKubectlPatch(service, { spec: { selector: { 'pod-template-hash': null } } })),
     },
     {
-      why: 'Point the autoscaler at the Deployment.',
+      description: 'Point the autoscaler at the Deployment.',
       commands: [
         ...findWorkloadAutoscalers(rollout, sources).map((autoscaler) =>
           formatKubectlPatch(autoscaler, { spec: { scaleTargetRef } }),
@@ -228,8 +229,8 @@ export const planArgoCutover = (rollout: SourceObject, context: MigrationContext
   const state = collectArgoCutoverState(rollout, context);
   const blocker = findArgoCutoverBlocker(state);
   if (blocker !== null) return problem(blocker);
-  const { services, exclusiveServices, rerouted, deployment, unusedServices } = state;
-  const routes = selectNonEmptyRoutePatches(rerouted).map(({ route }) => route);
+  const { services, exclusiveServices, routePatches, deployment, unusedServices } = state;
+  const routes = selectNonEmptyRoutePatches(routePatches).map(({ route }) => route);
 
   const before = [...buildSuspendSyncNotes([rollout, ...services, ...routes])];
   for (const service of services) {
@@ -243,7 +244,7 @@ export const planArgoCutover = (rollout: SourceObject, context: MigrationContext
   const canary = readFieldText(getRolloutStrategy(rollout), 'canaryService');
   if (canary !== '' && unusedServices.length === 0) {
     const keptServiceNote = `The Service \`${canary}\` is kept, because its backend entry was not found in any route in this namespace. Delete it once nothing refers to it.`;
-    after.push(explainRemainingServiceReference(rerouted, canary) ?? keptServiceNote);
+    after.push(explainRemainingServiceReference(routePatches, canary) ?? keptServiceNote);
   }
   after.push(
     `In your manifests, replace the Rollout with the Deployment \`${deployment.name}\`, including its \`replicas\`.`,
@@ -252,5 +253,5 @@ export const planArgoCutover = (rollout: SourceObject, context: MigrationContext
   for (const source of [...routes, ...findWorkloadAutoscalers(rollout, state.sources)]) {
     after.push(`Update \`${formatSourceTitle(source)}\` in your manifests to match the cluster.`);
   }
-  return ok({ before, moves: buildArgoCutoverSteps(state), after });
+  return ok({ before, steps: buildArgoCutoverSteps(state), after });
 };

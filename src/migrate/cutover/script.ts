@@ -16,7 +16,7 @@ export interface CutoverStep {
    * The step's description. It must not contain text from the cluster, because it is written into the script as a
    * comment.
    */
-  readonly why: string;
+  readonly description: string;
   readonly commands: readonly string[];
 }
 
@@ -24,7 +24,7 @@ export interface CutoverPlan {
   /** The manual tasks before the script is run. `after` lists those that follow it. */
   readonly before: readonly string[];
   /** The steps of the cutover script, in order. */
-  readonly moves: readonly CutoverStep[];
+  readonly steps: readonly CutoverStep[];
   readonly after: readonly string[];
 }
 
@@ -137,10 +137,10 @@ export const buildSuspendSyncNotes = (sources: readonly SourceObject[]): readonl
   );
 };
 
-export const renderCutoverScript = ({ moves }: CutoverPlan): string =>
+export const renderCutoverScript = ({ steps }: CutoverPlan): string =>
   [
     '#!/bin/sh\nset -eux',
-    ...moves
+    ...steps
       .filter(({ commands }) => commands.length > 0)
-      .map(({ why, commands }, index) => [`# ${index + 1}. ${why}`, ...commands].join('\n')),
+      .map(({ description, commands }, index) => [`# ${index + 1}. ${description}`, ...commands].join('\n')),
   ].join('\n\n');
