@@ -1,3 +1,5 @@
+// Converts the timing and the failure limits of a Rollout's analyses. Source: argo-rollouts 9f8d111,
+// analysis/analysis.go (`assessMetricStatus`).
 import { formatDurationInput } from '../../config/text/durations.ts';
 import { toCanonicalJson } from '../../util/shape.ts';
 import type { Ms } from '../../util/units.ts';

@@ -1,3 +1,4 @@
+// Converts the steps of a Rollout's canary strategy.
 import {
   getFieldKey,
   getSubfield,

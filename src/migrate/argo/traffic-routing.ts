@@ -1,3 +1,4 @@
+// Converts a Rollout's `trafficRouting` to the `route` input.
 import {
   getFieldKey,
   getOwnProperty,

@@ -1,3 +1,4 @@
+// Finds the objects that a cutover from Argo Rollouts changes, and the conditions that make it unsafe.
 import { DEPLOYMENT, POD, SERVICE } from '../../kube/objects/objects.ts';
 import { matchesLabelSelector } from '../../workloads/deployment/read/selectors.ts';
 import { asStringMap } from '../../workloads/deployment/read/shape.ts';

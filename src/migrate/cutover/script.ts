@@ -125,7 +125,7 @@ export const buildRestoreAutoscalerCommands = (
 
 /** Syncing must be suspended, because a GitOps tool would recreate the Canary or Rollout during the cutover. */
 export const buildSuspendSyncNotes = (sources: readonly SourceObject[]): readonly string[] => {
-  // Each tool gets one note. The sources are visited in reverse, so that the note names the first object that it manages.
+  // The sources are visited in reverse, so that each tool's note names the first object that the tool manages.
   const titlesByOwner = new Map<string, string>();
   for (const source of sources.toReversed()) {
     const owner = findManagingTool(source.content as KubeObject, []);

@@ -290,7 +290,8 @@ export const convertFlaggerMetrics = (context: FlaggerAnalysisContext): readonly
     .flatMap((metric) => convertCustomMetric(metric, context));
   const server = resolveFlaggerMetricsServer(spec, migrationContext.sources);
   const rows = [...convertBuiltInMetrics(builtInMetrics, context), ...customRows];
-  // A metric without a MetricTemplate queries Flagger's metrics server. If that is unknown, a template's address is used.
+  // A metric without a MetricTemplate queries Flagger's metrics server. If the server's address is unknown, the
+  // address from a MetricTemplate is used.
   const usesMetricsServer = metrics.some((metric) => !isFieldSet(getSubfield(metric, 'templateRef')));
   const hasTemplateAddress = customRows.some(({ config, inputs }) => 'prometheus' in { ...config, ...inputs });
   if (usesMetricsServer && (server !== '' || !hasTemplateAddress)) {

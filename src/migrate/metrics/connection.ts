@@ -1,3 +1,4 @@
+// Converts the settings for reaching a metrics provider: its address, headers and TLS verification.
 import { isFieldSet, isFieldTrue, readFieldText, type SourceField } from '../read/field.ts';
 import {
   buildConvertedRow,

@@ -1,3 +1,4 @@
+// Recognises a PromQL query that is an error or success ratio of one counter.
 import { parseFiniteNumber } from '../read/field.ts';
 import type { ConfigValues } from '../row.ts';
 import { parseRootExpression } from './query-shape.ts';

@@ -1,3 +1,4 @@
+// Holds the types and helpers that the conversions for all metrics providers share.
 import { ok, problem, type Result } from '../../util/units.ts';
 import { validateGeneratedConfig } from '../print/check.ts';
 import { mergeRowsIntoConfig } from '../print/merge-rows.ts';

@@ -48,7 +48,7 @@ export interface VirtualServerUpstream {
   readonly 'lb-method'?: string;
 }
 
-/** The spec of a VirtualServer, a VirtualServerRoute or a TransportServer. All three define upstreams in the same way. */
+/** The spec of a VirtualServer, a VirtualServerRoute or a TransportServer. They define upstreams alike. */
 interface VirtualServerSpec {
   readonly host?: string;
   readonly upstreams?: readonly VirtualServerUpstream[];

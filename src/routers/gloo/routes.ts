@@ -1,3 +1,4 @@
+// Reads the routes and destinations of Gloo's RouteTables and VirtualServices.
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { asArray, asRecord } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
