@@ -3,7 +3,6 @@ import { convertAlertProvider } from '../alerts.ts';
 import type { CanaryIdentifiers } from '../metrics/version-selectors.ts';
 import {
   getFieldKey,
-  getOwnProperty,
   getRootField,
   getSpecField,
   getSubfield,
@@ -22,6 +21,7 @@ import {
   buildIncompleteObjectRow,
   checkWorkloadKindSupported,
   convertDeploymentReference,
+  convertProgressDeadline,
   convertSourceNamespace,
   listSelectorLabelValues,
   type MigrationContext,
@@ -39,300 +39,12 @@ import {
   mapFieldToConfig,
   markRowAsRemark,
 } from '../row.ts';
-import {
-  APPROVAL_BEFORE_JOB_NOTE,
-  APPROVAL_STEP_NOTE,
-  buildReplicaSplitRow,
-  buildSelectorSwitchRows,
-  type ConvertedStep,
-  convertHeaderMatchToCohort,
-  convertStepsToConfigRows,
-  findStepWeightProblem,
-  ONE_MINUTE_MS,
-  SINGLE_COHORT_NOTE,
-} from '../steps.ts';
+import { APPROVAL_STEP_NOTE, buildSelectorSwitchRows, ONE_MINUTE_MS } from '../steps.ts';
+import { computeAnalysisDuration } from './analysis-timing.ts';
 import { convertArgoCanaryPodSettings } from './canary-pods.ts';
-import { computeAnalysisDuration, convertArgoAnalyses } from './metrics.ts';
-
-type RouteKindsByField = Readonly<Record<string, string>>;
-
-/**
- * For each Argo Rollouts router, maps the fields that name routes to this action's route kinds. Plugin names are chosen
- * at installation, so plugins are recognised by their fields. Source: argo-rollouts 9f8d111,
- * pkg/apis/rollouts/v1alpha1/types.go.
- */
-const ROUTE_KINDS_BY_ROUTER: Readonly<Record<string, RouteKindsByField>> = {
-  istio: { virtualService: 'virtualservice', virtualServices: 'virtualservice' },
-  nginx: { stableIngress: 'nginx', stableIngresses: 'nginx' },
-  alb: { ingress: 'alb', ingresses: 'alb' },
-  traefik: { weightedTraefikServiceName: 'traefikservice' },
-  ambassador: { mappings: 'mapping' },
-  apisix: { route: 'apisixroute' },
-  smi: { trafficSplitName: 'trafficsplit' },
-};
-
-const PLUGIN_ROUTE_KINDS: RouteKindsByField = {
-  httpRoute: 'httproute',
-  httpRoutes: 'httproute',
-  grpcRoute: 'grpcroute',
-  grpcRoutes: 'grpcroute',
-  tcpRoute: 'tcproute',
-  tcpRoutes: 'tcproute',
-  tlsRoute: 'tlsroute',
-  tlsRoutes: 'tlsroute',
-  httpProxies: 'httpproxy',
-  routes: 'openshiftroute',
-  routeTable: 'routetable',
-  virtualService: 'gloovirtualservice',
-};
-
-const ROUTE_DISCOVERY_NOTE =
-  'Without `route`, the action discovers the route from the Service. Set `route` if there are several.';
-const OTHER_NAMESPACE_NOTE = "The route must be in the Deployment's namespace.";
-
-const ROUTE_FIELD_MAPPINGS: FieldMappings = [
-  ['routes rules', buildChangedRow, 'Every rule that points to the Service is split, not only these.'],
-  ['tlsRoutes tcpRoutes', buildUnsupportedRow, 'Only the `http` rules of a VirtualService are split.'],
-  ['useHeaderRoutes', buildConvertedRow, 'A preview is created for each route.'],
-];
-
-const ROUTER_FIELD_MAPPINGS: FieldMappings = [
-  [
-    'destinationRule',
-    buildChangedRow,
-    'The canary subset is not needed. The canary gets its own Service and a copy of the DestinationRule.',
-  ],
-  ['servicePort rootService', buildConvertedRow, 'Read from the route.'],
-  ['annotationPrefix', buildUnsupportedRow, 'The annotation prefix is not configurable.'],
-  ['stickinessConfig', buildUnsupportedRow, '`sticky` does not support ALB. Each request is routed independently.'],
-  [
-    'additionalIngressAnnotations canaryIngressAnnotations',
-    buildManualStepRow,
-    'Custom annotations on the canary Ingress are not supported. Use `preview` to route testers by header or cookie.',
-  ],
-  ['httpRouteSelector grpcRouteSelector tcpRouteSelector tlsRouteSelector', buildManualStepRow, ROUTE_DISCOVERY_NOTE],
-];
-
-const convertRouteNamespace = (holder: SourceField): readonly ConversionRow[] => {
-  const isSameNamespace = readFieldText(holder, 'namespace') === holder.source.namespace;
-  return applyFieldMappings(holder, [
-    isSameNamespace
-      ? ['namespace', buildConvertedRow, '`namespace`']
-      : ['namespace', buildManualStepRow, OTHER_NAMESPACE_NOTE],
-  ]);
-};
-
-/**
- * Splits a VirtualService reference of the form `NAME.NAMESPACE`, in which the name may contain dots. The host form
- * `NAME.NAMESPACE.svc` means the same. Source: argo-rollouts 9f8d111, utils/istio/istio.go.
- */
-const parseVirtualServiceReference = (text: string): readonly string[] => {
-  const parts = text.replace(/\.cluster\.local$/, '').split('.');
-  const nameParts = parts.length > 2 && parts.at(-1) === 'svc' ? parts.slice(0, -1) : parts;
-  return nameParts.length === 1 ? nameParts : [nameParts.slice(0, -1).join('.'), ...nameParts.slice(-1)];
-};
-
-/** A route reference is either a plain name or an object with a `name` field. */
-const convertRouteReference = (route: SourceField, kind: string): readonly ConversionRow[] => {
-  const field = isFieldSet(getSubfield(route, 'name')) ? getSubfield(route, 'name') : route;
-  const [name = '', namespace = null] =
-    kind === 'virtualservice' ? parseVirtualServiceReference(readFieldText(field)) : [readFieldText(field)];
-  if (name === '') return [];
-  const config = { route: [`${kind}/${name}`] };
-  const isSameNamespace = namespace === null || namespace === route.source.namespace;
-  return [
-    isSameNamespace ? mapFieldToConfig(field, config) : buildManualStepRow(field, OTHER_NAMESPACE_NOTE, config),
-    ...applyFieldMappings(route, ROUTE_FIELD_MAPPINGS),
-    ...convertRouteNamespace(route),
-  ];
-};
-
-const convertRouterSettings = (router: SourceField, kinds: RouteKindsByField): readonly ConversionRow[] => {
-  const routes = Object.entries(kinds).flatMap(([key, kind]) => {
-    const field = getSubfield(router, key);
-    return (Array.isArray(field.value) ? listFieldItems(field) : [field]).flatMap((route) =>
-      convertRouteReference(route, kind),
-    );
-  });
-  const settingRows = [...applyFieldMappings(router, ROUTER_FIELD_MAPPINGS), ...convertRouteNamespace(router)];
-  if (routes.length > 0) return [...routes, ...settingRows];
-  if (getFieldKey(router) === 'smi')
-    return [
-      markRowAsRemark(mapFieldToConfig(router, { route: [`trafficsplit/${router.source.name}`] })),
-      ...settingRows,
-    ];
-  return [buildManualStepRow(router, ROUTE_DISCOVERY_NOTE)];
-};
-
-const convertArgoTrafficRouting = (routing: SourceField): readonly ConversionRow[] => {
-  if (!isFieldSet(routing)) return [buildReplicaSplitRow(routing)];
-  return [
-    ...listChildFields(routing).flatMap((router) => {
-      const kinds = getOwnProperty(ROUTE_KINDS_BY_ROUTER, getFieldKey(router));
-      return kinds === undefined ? [] : convertRouterSettings(router, kinds);
-    }),
-    ...listChildFields(getSubfield(routing, 'plugins')).flatMap((plugin) =>
-      convertRouterSettings(plugin, PLUGIN_ROUTE_KINDS),
-    ),
-    ...applyFieldMappings(routing, [
-      ['appMesh', buildManualStepRow, "Name this VirtualService's VirtualRouter, as `route: virtualrouter/NAME`."],
-      ['managedRoutes', buildConvertedRow, 'Preview rules are created and removed automatically.'],
-      ['maxTrafficWeight', buildConvertedRow, 'The weights, as percentages.'],
-    ]),
-  ];
-};
-
-/** One traffic weight, with the pauses, analyses and experiments that run before the next weight. */
-interface WeightStage extends ConvertedStep {
-  /** The `setWeight` step that starts this stage. Null for the stage before the first weight. */
-  readonly field: SourceField | null;
-  readonly holds: readonly SourceField[];
-}
-
-const HOLDING_STEP_TYPES = ['pause', 'analysis', 'experiment'];
-
-const isIndefinitePause = (hold: SourceField): boolean =>
-  getFieldKey(hold) === 'pause' && !isFieldSet(getSubfield(hold, 'duration'));
-
-const groupStepsByWeight = (
-  parts: readonly SourceField[],
-  maxTrafficWeight: number,
-  context: MigrationContext,
-): readonly WeightStage[] => {
-  const stages: WeightStage[] = [];
-  let stage: WeightStage = { field: null, weight: 0, intervalMs: 0, approval: false, holds: [] };
-  for (const part of parts) {
-    const setWeight = getFieldKey(part) === 'setWeight' ? readFieldNumber(part) : null;
-    const weight = setWeight === null ? stage.weight : Math.ceil((1000 * setWeight) / maxTrafficWeight) / 10;
-    if (weight !== stage.weight) {
-      stages.push(stage);
-      stage = { field: part, weight, intervalMs: 0, approval: false, holds: [] };
-    } else if (HOLDING_STEP_TYPES.includes(getFieldKey(part)) && isFieldSet(part)) {
-      const durationMs =
-        getFieldKey(part) === 'analysis'
-          ? computeAnalysisDuration(part, context)
-          : (readFieldDuration(part, 'duration') ?? 0);
-      const approval = stage.approval || isIndefinitePause(part);
-      stage = { ...stage, intervalMs: stage.intervalMs + durationMs, approval, holds: [...stage.holds, part] };
-    }
-  }
-  return [...stages, stage];
-};
-
-const convertPauseStep = (pause: SourceField, isFirst: boolean, isKept: boolean): readonly ConversionRow[] => {
-  if (isIndefinitePause(pause)) {
-    const advice = isFirst
-      ? APPROVAL_BEFORE_JOB_NOTE
-      : `This weight is dropped, so the previous step waits instead. ${APPROVAL_STEP_NOTE}`;
-    return [markRowAsRemark(isKept ? buildChangedRow(pause, APPROVAL_STEP_NOTE) : buildManualStepRow(pause, advice))];
-  }
-  const duration = getSubfield(pause, 'duration');
-  if (readFieldDuration(duration) === null) return [];
-  return [
-    isKept
-      ? buildConvertedRow(duration, '`interval`')
-      : buildUnsupportedRow(duration, 'The weight that this pause applied to has no step.'),
-  ];
-};
-
-const convertHeaderRouteStep = (part: SourceField): ConversionRow => {
-  const [match, ...otherMatches] = listFieldItems(getSubfield(part, 'match'));
-  if (match === undefined) return buildChangedRow(part, 'A preview lasts until the rollout ends.');
-  const preview =
-    otherMatches.length > 0
-      ? null
-      : convertHeaderMatchToCohort(readFieldText(match, 'headerName'), getSubfield(match, 'headerValue'));
-  return preview === null
-    ? buildManualStepRow(part, `Not converted. ${SINGLE_COHORT_NOTE}`)
-    : buildChangedRow(
-        part,
-        'Converted to `preview`, which lasts for the whole rollout. Preview traffic is not analysed.',
-        {
-          preview,
-        },
-      );
-};
-
-const convertAuxiliaryStep = (part: SourceField): readonly ConversionRow[] => {
-  if (!isFieldSet(part))
-    return [
-      buildManualStepRow(
-        part,
-        'This step is empty and had no effect. If the following lines belong to it, indent them further.',
-      ),
-    ];
-  switch (getFieldKey(part)) {
-    case 'analysis':
-      return [markRowAsRemark(buildChangedRow(part, 'Its metrics are analysed in every step, not only this one.'))];
-    case 'experiment':
-      return [
-        buildUnsupportedRow(
-          part,
-          'Experiments and their analyses are not converted. Every step compares the canary with stable instead.',
-        ),
-      ];
-    case 'setHeaderRoute':
-      return [convertHeaderRouteStep(part)];
-    case 'setMirrorRoute':
-      return [
-        buildManualStepRow(
-          part,
-          'Not converted. `mirror` copies requests of every method and path. Add it only if they are all safe to repeat.',
-        ),
-      ];
-    case 'plugin':
-      return [
-        buildManualStepRow(
-          part,
-          'Step plugins are not supported. Move the logic to a workflow, and add that to `checks`.',
-        ),
-      ];
-    default:
-      return [];
-  }
-};
-
-const convertArgoCanarySteps = (canary: SourceField, context: MigrationContext): readonly ConversionRow[] => {
-  const parts = listFieldItems(getSubfield(canary, 'steps')).flatMap(listChildFields);
-  const rows = parts.flatMap(convertAuxiliaryStep);
-  const stages = groupStepsByWeight(
-    parts,
-    readFieldNumber(canary, 'trafficRouting', 'maxTrafficWeight') || 100,
-    context,
-  );
-  const isAnyHeld = stages.some(({ field, holds }) => field !== null && holds.length > 0);
-  const hasPreview = rows.some(({ config = {} }) => 'preview' in config);
-  const steps: ConvertedStep[] = [];
-  for (const stage of stages) {
-    const { field, weight, holds } = stage;
-    const weightProblem =
-      weight === steps.at(-1)?.weight
-        ? 'Not converted. Weights can only increase, and an earlier step already reached this one.'
-        : findStepWeightProblem(weight, steps, !isFieldSet(getSubfield(canary, 'trafficRouting')));
-    const isSkipped = holds.length === 0 && (isAnyHeld || weight >= 100 || field === null);
-    const isKept = !isSkipped && weightProblem === null && (weight > 0 || hasPreview);
-    // If a dropped weight required approval, the previous step requires it instead.
-    const previousStep = isKept || !stage.approval ? undefined : steps.pop();
-    steps.push(
-      ...(isKept ? [stage] : []),
-      ...(previousStep === undefined ? [] : [{ ...previousStep, approval: true }]),
-    );
-    if (field !== null && isSkipped && weight < 100)
-      rows.push(buildChangedRow(field, 'Not converted, because no pause or analysis holds this weight.'));
-    if (field !== null && !isSkipped && weightProblem !== null) rows.push(buildUnsupportedRow(field, weightProblem));
-    rows.push(
-      ...holds
-        .filter((hold) => getFieldKey(hold) === 'pause')
-        .flatMap((pause) => convertPauseStep(pause, steps.length === 0, isKept)),
-    );
-  }
-  const weights = parts.filter((part) => getFieldKey(part) === 'setWeight' && readFieldNumber(part) !== null);
-  return [
-    ...rows,
-    ...weights.map((part) => buildConvertedRow(part, 'The weights.')),
-    ...convertStepsToConfigRows(getSubfield(canary, 'steps'), steps),
-  ];
-};
+import { convertArgoCanarySteps } from './canary-steps.ts';
+import { convertArgoAnalyses } from './metrics.ts';
+import { convertArgoTrafficRouting } from './traffic-routing.ts';
 
 const MOVE_TO_DEPLOYMENT_NOTE = 'Move this to the Deployment that replaces the Rollout in your manifests.';
 
@@ -375,21 +87,22 @@ const STRATEGY_FIELD_MAPPINGS: FieldMappings = [
 ];
 
 const convertCanaryStrategy = (canary: SourceField, context: MigrationContext): readonly ConversionRow[] => {
-  const [service, dynamicStableScale] = [
-    getSubfield(canary, 'stableService'),
-    getSubfield(canary, 'dynamicStableScale'),
-  ];
-  const inPlaceNote =
-    'Converted to `promote-at: last-step`. Stable is not scaled down, but no second full set of pods is needed.';
-  return [
-    ...convertArgoTrafficRouting(getSubfield(canary, 'trafficRouting')),
-    ...(isFieldSet(service) ? [mapFieldToConfig(service, { service: readFieldText(service) })] : []),
+  const rows = [...convertArgoTrafficRouting(getSubfield(canary, 'trafficRouting'))];
+  const service = getSubfield(canary, 'stableService');
+  if (isFieldSet(service)) rows.push(mapFieldToConfig(service, { service: readFieldText(service) }));
+  rows.push(
     ...convertArgoCanarySteps(canary, context),
     ...mapDurationToConfig(getSubfield(canary, 'scaleDownDelaySeconds'), 'drain'),
-    ...(isFieldTrue(dynamicStableScale)
-      ? [buildChangedRow(dynamicStableScale, inPlaceNote, { 'promote-at': 'last-step' })]
-      : applyFieldMappings(canary, [['dynamicStableScale', buildConvertedRow, 'Disabled.']])),
-  ];
+  );
+  const dynamicStableScale = getSubfield(canary, 'dynamicStableScale');
+  if (isFieldTrue(dynamicStableScale)) {
+    const text =
+      'Converted to `promote-at: last-step`. Stable is not scaled down, but no second full set of pods is needed.';
+    rows.push(buildChangedRow(dynamicStableScale, text, { 'promote-at': 'last-step' }));
+  } else if (isFieldSet(dynamicStableScale)) {
+    rows.push(buildConvertedRow(dynamicStableScale, 'Disabled.'));
+  }
+  return rows;
 };
 
 const ANALYSED_AFTER_SWITCH_NOTE =
@@ -397,10 +110,8 @@ const ANALYSED_AFTER_SWITCH_NOTE =
 const DEFAULT_SCALE_DOWN_DELAY_MS = 30_000;
 
 const convertBlueGreenStrategy = (blueGreen: SourceField, context: MigrationContext): readonly ConversionRow[] => {
-  const [autoPromotion, activeService] = [
-    getSubfield(blueGreen, 'autoPromotionEnabled'),
-    getSubfield(blueGreen, 'activeService'),
-  ];
+  const autoPromotion = getSubfield(blueGreen, 'autoPromotionEnabled');
+  const activeService = getSubfield(blueGreen, 'activeService');
   const computePhaseDuration = (key: string, defaultMs: number, analysis: string): number =>
     Math.max(
       1000,
@@ -414,17 +125,20 @@ const convertBlueGreenStrategy = (blueGreen: SourceField, context: MigrationCont
     'postPromotionAnalysis',
   );
   const isGated = isFieldSet(autoPromotion) && !isFieldTrue(autoPromotion);
-  return [
-    ...(isFieldSet(activeService) ? [mapFieldToConfig(activeService, { service: readFieldText(activeService) })] : []),
-    ...buildSelectorSwitchRows(blueGreen, beforeSwitchMs, afterSwitchMs, isGated),
-    ...(isGated
-      ? [buildChangedRow(autoPromotion, APPROVAL_STEP_NOTE)]
-      : applyFieldMappings(blueGreen, [['autoPromotionEnabled', buildConvertedRow, 'The steps.']])),
+
+  const rows: ConversionRow[] = [];
+  if (isFieldSet(activeService)) rows.push(mapFieldToConfig(activeService, { service: readFieldText(activeService) }));
+  rows.push(...buildSelectorSwitchRows(blueGreen, beforeSwitchMs, afterSwitchMs, isGated));
+  if (isGated) rows.push(buildChangedRow(autoPromotion, APPROVAL_STEP_NOTE));
+  else if (isFieldSet(autoPromotion)) rows.push(buildConvertedRow(autoPromotion, 'The steps.'));
+  rows.push(
     ...applyFieldMappings(blueGreen, [['autoPromotionSeconds scaleDownDelaySeconds', buildConvertedRow, 'The steps.']]),
-    ...[getSubfield(blueGreen, 'prePromotionAnalysis')]
-      .filter(isFieldSet)
-      .map((analysis) => markRowAsRemark(buildManualStepRow(analysis, ANALYSED_AFTER_SWITCH_NOTE))),
-  ];
+  );
+  const prePromotionAnalysis = getSubfield(blueGreen, 'prePromotionAnalysis');
+  if (isFieldSet(prePromotionAnalysis)) {
+    rows.push(markRowAsRemark(buildManualStepRow(prePromotionAnalysis, ANALYSED_AFTER_SWITCH_NOTE)));
+  }
+  return rows;
 };
 
 const convertRollbackWindow = (window: SourceField): readonly ConversionRow[] => {
@@ -455,10 +169,10 @@ const collectCanaryIdentifiers = (strategy: SourceField, context: MigrationConte
     apps: listSelectorLabelValues(strategy.source, getRolloutDeploymentName(getSpecField(strategy.source)), context),
     canaryService: readFieldText(strategy, 'canaryService') || readFieldText(strategy, 'previewService'),
     stableService: readFieldText(strategy, 'stableService'),
-    isShared: true,
+    sharesLabelsWithStable: true,
     labels: readLabels('canaryMetadata', 'previewMetadata'),
-    byPods: !isFieldSet(getSubfield(strategy, 'trafficRouting')),
-    isSwitch: getFieldKey(strategy) === 'blueGreen',
+    sharesOneService: !isFieldSet(getSubfield(strategy, 'trafficRouting')),
+    switchesSelector: getFieldKey(strategy) === 'blueGreen',
   };
 };
 
@@ -470,7 +184,7 @@ const convertStrategyAnalyses = (strategy: SourceField, context: MigrationContex
   ];
   const experiments = steps.map((step) => getSubfield(step, 'experiment', 'analyses'));
   return convertArgoAnalyses(analyses.filter(isFieldSet), experiments.filter(isFieldSet), {
-    world: context,
+    migrationContext: context,
     names: collectCanaryIdentifiers(strategy, context),
   });
 };
@@ -482,40 +196,39 @@ const convertNotificationAnnotations = (source: SourceObject): readonly Conversi
 
 const convertRolloutSpec = (spec: SourceField, context: MigrationContext): readonly ConversionRow[] => {
   const { source } = spec;
-  const [reference, strategy, deadline] = [
-    getSubfield(spec, 'workloadRef'),
-    getArgoStrategyField(spec),
-    getSubfield(spec, 'progressDeadlineSeconds'),
-  ];
-  if (
-    !isFieldSet(reference) &&
-    !(isFieldSet(getSubfield(spec, 'template')) && isFieldSet(getSubfield(spec, 'selector')))
-  )
+  const reference = getSubfield(spec, 'workloadRef');
+  const hasOwnPods = isFieldSet(getSubfield(spec, 'template')) && isFieldSet(getSubfield(spec, 'selector'));
+  if (!isFieldSet(reference) && !hasOwnPods)
     return [buildIncompleteObjectRow(spec, '`template` with a `selector`, and no `workloadRef`')];
   const unsupportedRow = checkWorkloadKindSupported(reference);
   if (unsupportedRow !== null) return [unsupportedRow];
-  const name = getSubfield(getRootField(source), 'metadata', 'name');
-  return [
-    ...(isFieldSet(reference)
-      ? convertDeploymentReference(reference, context)
-      : [
-          mapFieldToConfig(name, { deployment: source.name }),
-          buildImageInputRow(name, getSubfield(spec, 'template'), source.name),
-        ]),
+
+  const rows: ConversionRow[] = [];
+  if (isFieldSet(reference)) {
+    rows.push(...convertDeploymentReference(reference, context));
+  } else {
+    const name = getSubfield(getRootField(source), 'metadata', 'name');
+    rows.push(
+      mapFieldToConfig(name, { deployment: source.name }),
+      buildImageInputRow(name, getSubfield(spec, 'template'), source.name),
+    );
+  }
+  const strategy = getArgoStrategyField(spec);
+  rows.push(
     convertSourceNamespace(source),
-    ...(isFieldSet(deadline)
-      ? mapDurationToConfig(deadline, 'ready-timeout')
-      : [mapFieldToConfig(deadline, { 'ready-timeout': '10m' })]),
+    ...convertProgressDeadline(spec),
     ...applyFieldMappings(spec, SPEC_FIELD_MAPPINGS),
     ...applyFieldMappings(strategy, STRATEGY_FIELD_MAPPINGS),
-    ...(getFieldKey(strategy) === 'canary'
-      ? convertCanaryStrategy(strategy, context)
-      : convertBlueGreenStrategy(strategy, context)),
+  );
+  if (getFieldKey(strategy) === 'canary') rows.push(...convertCanaryStrategy(strategy, context));
+  else rows.push(...convertBlueGreenStrategy(strategy, context));
+  rows.push(
     ...convertArgoCanaryPodSettings(strategy),
     ...convertRollbackWindow(getSubfield(spec, 'rollbackWindow')),
     ...convertStrategyAnalyses(strategy, context),
     ...convertNotificationAnnotations(source),
-  ];
+  );
+  return rows;
 };
 
 export const convertArgoRollout = (source: SourceObject, context: MigrationContext): SourceRelease => ({

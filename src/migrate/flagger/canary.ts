@@ -1,6 +1,5 @@
 import { convertAlertProvider } from '../alerts.ts';
 import {
-  getOwnProperty,
   getSpecField,
   getSubfield,
   isFieldSet,
@@ -16,6 +15,7 @@ import {
   buildMissingReferenceRow,
   checkWorkloadKindSupported,
   convertDeploymentReference,
+  convertProgressDeadline,
   convertSourceNamespace,
   listSelectorLabelValues,
   type MigrationContext,
@@ -29,74 +29,12 @@ import {
   buildUnsupportedRow,
   type ConversionRow,
   type FieldMappings,
-  mapDurationToConfig,
-  mapFieldToConfig,
   type StepInputValues,
 } from '../row.ts';
-import { APPROVAL_BEFORE_JOB_NOTE, APPROVAL_STEP_NOTE } from '../steps.ts';
-import { convertLoadTestWebhooks, isLoadTestWebhook } from './load.ts';
 import { convertFlaggerMetrics } from './metrics.ts';
 import { convertFlaggerRouting, detectFlaggerMeshProvider, getApexServiceName } from './provider.ts';
 import { convertFlaggerSteps } from './steps.ts';
-
-const MOVE_TEST_ADVICE = 'Move this test to a Job or workflow, and add it to `checks`';
-const GATE_WEBHOOK_NOTE = `The gate webhook is not called. ${APPROVAL_STEP_NOTE}`;
-
-/** The report note for each `type` of Flagger webhook. Source: flagger 1.44.0, pkg/controller/scheduler_hooks.go. */
-const WEBHOOK_MAPPINGS: Readonly<Record<string, readonly [make: typeof buildManualStepRow, text: string]>> = {
-  'confirm-rollout': [buildManualStepRow, APPROVAL_BEFORE_JOB_NOTE],
-  'pre-rollout': [buildManualStepRow, `${MOVE_TEST_ADVICE}, with \`at: start\`.`],
-  rollout: [buildManualStepRow, `${MOVE_TEST_ADVICE}. It runs at each weight.`],
-  'confirm-traffic-increase': [buildChangedRow, `${GATE_WEBHOOK_NOTE} The first weight needs no approval.`],
-  'confirm-promotion': [buildChangedRow, GATE_WEBHOOK_NOTE],
-  'post-rollout': [
-    buildManualStepRow,
-    'Call it from a step after the release, using `if: always()` and the `status` output.',
-  ],
-  rollback: [
-    buildManualStepRow,
-    'The webhook is not called. Have that system send `/canary abort` or `command: abort`.',
-  ],
-};
-
-/**
- * Matches a plain `curl` GET, optionally piped to `grep` for a word in the response. URLs with parameters do not match,
- * because a parameter may hold a token.
- */
-const SIMPLE_CURL_PATTERN =
-  /^curl(?: +-[sSf]+)* +http:\/\/([a-z0-9-]+)[a-z0-9.-]*(?::(\d+))?(\/[\w/.-]*)?(?: *\| *grep(?: -q)? +(\w+))?$/;
-
-const convertFlaggerWebhook = (hook: SourceField, canaryService: string): readonly ConversionRow[] => {
-  const type = readFieldText(hook, 'type') || 'rollout';
-  if (type === 'event') return [convertAlertProvider(hook, type)];
-  const command = ['rollout', 'pre-rollout'].includes(type) ? readFieldText(hook, 'metadata', 'cmd') : '';
-  const servicePort = readFieldText(getSpecField(hook.source), 'service', 'port');
-  const [, host, port = servicePort, path = '/', body] = SIMPLE_CURL_PATTERN.exec(command) ?? [];
-  if (host === canaryService && port === servicePort) {
-    const checks = [{ path, ...(body === undefined ? {} : { body }) }];
-    return [
-      buildChangedRow(
-        hook,
-        'Converted to `checks`. The canary pods are probed at the start and at each weight, which needs `get` on `pods/proxy`.',
-        { checks },
-      ),
-    ];
-  }
-  const mapping = getOwnProperty(WEBHOOK_MAPPINGS, type);
-  return mapping === undefined ? [] : [mapping[0](hook, mapping[1])];
-};
-
-const convertFlaggerWebhooks = (
-  analysis: SourceField,
-  canaryService: string,
-  provider: string,
-): readonly ConversionRow[] => {
-  const hooks = listFieldItems(getSubfield(analysis, 'webhooks'));
-  return [
-    ...hooks.filter((hook) => !isLoadTestWebhook(hook)).flatMap((hook) => convertFlaggerWebhook(hook, canaryService)),
-    ...convertLoadTestWebhooks(hooks.filter(isLoadTestWebhook), provider),
-  ];
-};
+import { convertFlaggerWebhooks } from './webhooks.ts';
 
 const convertFlaggerAlerts = (analysis: SourceField, { sources }: MigrationContext): readonly ConversionRow[] =>
   listFieldItems(getSubfield(analysis, 'alerts')).flatMap((alert) => {
@@ -168,22 +106,21 @@ const ANALYSIS_FIELD_MAPPINGS: FieldMappings = [
 ];
 
 /** Flagger's v1alpha3 API calls this field `canaryAnalysis` instead of `analysis`. */
-export const getCanaryAnalysisField = (spec: SourceField): SourceField =>
-  getSubfield(
-    spec,
-    isFieldSet(getSubfield(spec, 'analysis')) || !isFieldSet(getSubfield(spec, 'canaryAnalysis'))
-      ? 'analysis'
-      : 'canaryAnalysis',
-  );
+export const getCanaryAnalysisField = (spec: SourceField): SourceField => {
+  const analysis = getSubfield(spec, 'analysis');
+  const legacyAnalysis = getSubfield(spec, 'canaryAnalysis');
+  return !isFieldSet(analysis) && isFieldSet(legacyAnalysis) ? legacyAnalysis : analysis;
+};
 
 const convertBooleanField = (
   field: SourceField,
   text: string,
   inputs: StepInputValues = {},
-): readonly ConversionRow[] =>
-  isFieldSet(field)
-    ? [isFieldTrue(field) ? { ...buildChangedRow(field, text), inputs } : buildConvertedRow(field, 'Disabled.')]
-    : [];
+): readonly ConversionRow[] => {
+  if (!isFieldSet(field)) return [];
+  if (!isFieldTrue(field)) return [buildConvertedRow(field, 'Disabled.')];
+  return [{ ...buildChangedRow(field, text), inputs }];
+};
 
 const convertCanarySpec = (spec: SourceField, context: MigrationContext): readonly ConversionRow[] => {
   const target = getSubfield(spec, 'targetRef');
@@ -193,24 +130,22 @@ const convertCanarySpec = (spec: SourceField, context: MigrationContext): readon
   const unsupportedRow = isKnative ? null : checkWorkloadKindSupported(target);
   if (unsupportedRow !== null) return [unsupportedRow];
   const provider = isKnative ? 'knative' : detectFlaggerMeshProvider(spec, context.sources);
-  const [analysis, deadline] = [getCanaryAnalysisField(spec), getSubfield(spec, 'progressDeadlineSeconds')];
-  const services = [getApexServiceName(spec), `${getApexServiceName(spec)}-canary`];
+  const analysis = getCanaryAnalysisField(spec);
+  const canaryService = `${getApexServiceName(spec)}-canary`;
   const names = {
     deployment,
-    services,
+    services: [getApexServiceName(spec), canaryService],
     apps: listSelectorLabelValues(spec.source, deployment, context),
     labels: {},
-    canaryService: `${getApexServiceName(spec)}-canary`,
-    byPods: provider === 'kubernetes',
-    isSwitch: provider === 'kubernetes',
+    canaryService,
+    sharesOneService: provider === 'kubernetes',
+    switchesSelector: provider === 'kubernetes',
   };
   return [
     ...convertDeploymentReference(target, context, isKnative ? 'ksvc/' : ''),
     convertSourceNamespace(spec.source),
     ...convertFlaggerRouting(spec, provider),
-    ...(isFieldSet(deadline)
-      ? mapDurationToConfig(deadline, 'ready-timeout')
-      : [mapFieldToConfig(deadline, { 'ready-timeout': '10m' })]),
+    ...convertProgressDeadline(spec),
     ...convertBooleanField(
       getSubfield(spec, 'suspend'),
       'Flagger is suspended, but the workflow will release unless you disable it.',
@@ -224,8 +159,8 @@ const convertCanarySpec = (spec: SourceField, context: MigrationContext): readon
     ...applyFieldMappings(getSubfield(spec, 'service'), SERVICE_FIELD_MAPPINGS),
     ...applyFieldMappings(analysis, ANALYSIS_FIELD_MAPPINGS),
     ...convertFlaggerSteps(analysis, provider),
-    ...convertFlaggerMetrics({ spec, analysis, provider, world: context, names }),
-    ...convertFlaggerWebhooks(analysis, `${getApexServiceName(spec)}-canary`, provider),
+    ...convertFlaggerMetrics({ spec, analysis, provider, migrationContext: context, names }),
+    ...convertFlaggerWebhooks(analysis, canaryService, provider),
     ...convertFlaggerAlerts(analysis, context),
   ];
 };

@@ -6,19 +6,20 @@ import { getOwnProperty, type SourceField } from '../read/field.ts';
 import {
   buildChangedRow,
   buildManualStepRow,
+  type ConversionRow,
   markRowAsRemark,
   type StepInputValues,
   toActionsExpression,
 } from '../row.ts';
+import { toRunnerReachableUrl } from './connection.ts';
 import {
   buildDryRunConfig,
   type MetricConversion,
   type MetricConversionContext,
   NARROWED_TO_CANARY_NOTE,
   type ThresholdMetric,
-  toRunnerReachableUrl,
   validateConvertedMetric,
-} from './prometheus.ts';
+} from './threshold-metric.ts';
 import {
   CANARY_HASH_PLACEHOLDER,
   type CanaryIdentifiers,
@@ -33,7 +34,7 @@ export interface SourceProvider {
   readonly type: string;
   readonly field: SourceField;
   readonly address: string;
-  readonly hasLogin: boolean;
+  readonly hasCredentials: boolean;
 }
 
 interface VendorConverter {
@@ -77,7 +78,7 @@ const VENDOR_CONVERTERS: Readonly<Record<string, VendorConverter>> = {
   },
   graphite: {
     inputs: (provider) =>
-      provider.hasLogin
+      provider.hasCredentials
         ? { 'store-url': formatSecretExpression('STORE_URL'), 'store-headers': formatSecretExpression('STORE_HEADERS') }
         : { 'store-url': getProviderUrlOrSecret(provider) },
     query: (sourceQuery) =>
@@ -101,11 +102,13 @@ const UNSUPPORTED_PROVIDER_ADVICE: Readonly<Record<string, string>> = {
 };
 
 /** Returns the reason why this provider's queries cannot be converted, or null if they can. */
-export const explainUnsupportedProvider = (type: string): string | null =>
-  getOwnProperty(VENDOR_CONVERTERS, type.toLowerCase()) === undefined
-    ? (getOwnProperty(UNSUPPORTED_PROVIDER_ADVICE, type.toLowerCase()) ??
-      `the provider \`${type}\` is not supported. Keep the controller if you need it`)
-    : null;
+export const explainUnsupportedProvider = (type: string): string | null => {
+  if (getOwnProperty(VENDOR_CONVERTERS, type.toLowerCase()) !== undefined) return null;
+  return (
+    getOwnProperty(UNSUPPORTED_PROVIDER_ADVICE, type.toLowerCase()) ??
+    `the provider \`${type}\` is not supported. Keep the controller if you need it`
+  );
+};
 
 /**
  * Replaces Deployment and Service names with placeholders, as in `kube_deployment:checkout`, `deploymentName =
@@ -114,18 +117,17 @@ export const explainUnsupportedProvider = (type: string): string | null =>
 const insertVersionPlaceholders = (
   query: string,
   store: string,
-  { deployment, services, byPods }: CanaryIdentifiers,
+  { deployment, services, sharesOneService }: CanaryIdentifiers,
 ): string => {
   const replaceName = (text: string, key: string, name: string, placeholder: string): string => {
+    if (!isDnsSubdomain(name)) return text;
     const prefixPattern = store === 'graphite' ? String.raw`\.` : `(?:${key})(?:[._]?name)?["'\`]? ?[:=,] ?["']?`;
-    return isDnsSubdomain(name)
-      ? text.replace(new RegExp(`(${prefixPattern})${name}(?![\\w*-])`, 'gi'), `$1${placeholder}`)
-      : text;
+    return text.replace(new RegExp(`(${prefixPattern})${name}(?![\\w*-])`, 'gi'), `$1${placeholder}`);
   };
-  return (byPods ? [] : services).reduce(
-    (text, name) => replaceName(text, '(?:kube|destination)_service', name, '{{service}}'),
-    replaceName(query, 'workload|deployment', deployment, '{{deployment}}'),
-  );
+  let result = replaceName(query, 'workload|deployment', deployment, '{{deployment}}');
+  if (sharesOneService) return result;
+  for (const service of services) result = replaceName(result, '(?:kube|destination)_service', service, '{{service}}');
+  return result;
 };
 
 export const convertVendorMetric = (
@@ -150,34 +152,24 @@ export const convertVendorMetric = (
     return problem(READS_STABLE_REASON);
   if (!hasPerVersionPlaceholder(query) || query.includes(CANARY_HASH_PLACEHOLDER))
     return problem(`${NO_VERSION_LABEL_REASON}. Rewrite it for \`store: ${store}\`, and select by \`{{deployment}}\``);
-  const { every: _, ...pace } = metric.pace;
-  const metrics = [{ name: metric.name, query, ...metric.limits, ...pace, ...buildDryRunConfig(metric) }];
+  const { every: _, ...timingConfig } = metric.timingConfig;
+  const metrics = [{ name: metric.name, query, ...metric.limits, ...timingConfig, ...buildDryRunConfig(metric) }];
   const inputs = { store, ...vendor.inputs(provider) };
   const secrets =
     Object.values(inputs)
       .join()
       .match(/(?<=secrets\.)\w+/g) ?? [];
   const text = `Converted to a \`query\` for \`store: ${store}\`, measured over one-minute buckets. Check any threshold on a sum. Use \`requests\` and \`failures\` to compare with stable instead.`;
-  const { isShared, canaryService } = conversionContext.names;
+  const { sharesLabelsWithStable, canaryService } = conversionContext.names;
   const selectsCanary = [CANARY_HASH_PLACEHOLDER, canaryService || CANARY_HASH_PLACEHOLDER].some((name) =>
     metric.query.includes(name),
   );
-  const wasWider = !selectsCanary && (isShared === true || !query.includes('{{deployment}}'));
-  return validateConvertedMetric(
-    [
-      { ...buildChangedRow(metric.field, text, { metrics }), inputs },
-      ...(wasWider ? [buildChangedRow(metric.field, NARROWED_TO_CANARY_NOTE)] : []),
-      ...(secrets.length === 0
-        ? []
-        : [
-            markRowAsRemark(
-              buildManualStepRow(
-                provider.field,
-                `Create the secrets ${formatBacktickList(secrets)}.${vendor.note ?? ''}`,
-              ),
-            ),
-          ]),
-    ],
-    conversionContext,
-  );
+  const includedStable = !selectsCanary && (sharesLabelsWithStable === true || !query.includes('{{deployment}}'));
+  const rows: ConversionRow[] = [{ ...buildChangedRow(metric.field, text, { metrics }), inputs }];
+  if (includedStable) rows.push(buildChangedRow(metric.field, NARROWED_TO_CANARY_NOTE));
+  if (secrets.length > 0) {
+    const secretsNote = `Create the secrets ${formatBacktickList(secrets)}.${vendor.note ?? ''}`;
+    rows.push(markRowAsRemark(buildManualStepRow(provider.field, secretsNote)));
+  }
+  return validateConvertedMetric(rows, conversionContext);
 };

@@ -16,15 +16,15 @@ export interface CanaryIdentifiers {
   /** The labels that only the canary's pods have. */
   readonly labels: Readonly<Record<string, string>>;
   /** True if one Service selects both versions, so that only pod labels distinguish them. */
-  readonly byPods: boolean;
+  readonly sharesOneService: boolean;
   /** The Service that selects only stable's pods. Unset for Flagger, where it is `NAME-primary`. */
   readonly stableService?: string;
   /** True if the Service's selector is switched, so that the versions never serve users at the same time. */
-  readonly isSwitch?: boolean;
+  readonly switchesSelector?: boolean;
   /** The Service that selects only the canary's pods. */
   readonly canaryService?: string;
   /** True if stable's pods have the same workload and app labels as the canary's, as they do under an Argo Rollout. */
-  readonly isShared?: boolean;
+  readonly sharesLabelsWithStable?: boolean;
 }
 
 export interface SourceLabelMatcher {
@@ -79,9 +79,8 @@ const replaceNameInLabelValue = (value: string, name: string, replacement: strin
     ...value.matchAll(new RegExp(`(?<![a-z0-9{])${name}${suffix}(?![a-z0-9}]|-(?!http|grpc)[a-z])`, 'g')),
   ];
   const match = value.startsWith(`${name}.`) ? matches[0] : matches.at(-1);
-  return match === undefined
-    ? null
-    : `${value.slice(0, match.index)}${replacement}${value.slice(match.index + match[0].length)}`;
+  if (match === undefined) return null;
+  return `${value.slice(0, match.index)}${replacement}${value.slice(match.index + match[0].length)}`;
 };
 
 /**
@@ -112,7 +111,7 @@ const rewriteServiceMatcher = (
   if (value === undefined || metric.startsWith('nginx_ingress')) return null;
   const isRouterLabel =
     PROXY_METRIC_PATTERN.test(metric) || /^(?:destination|dst|backend|authority)/.test(matcher.label);
-  if (names.byPods || !isRouterLabel) return buildPodLabelMatcher(metric);
+  if (names.sharesOneService || !isRouterLabel) return buildPodLabelMatcher(metric);
   if (!hasWildcardAfterPlaceholder(value)) return formatSourceLabelMatcher({ ...matcher, value });
   const canaryExclusion = { ...matcher, operator: '!~', value: '.*{{service}}-canary.*' };
   return `${formatSourceLabelMatcher({ ...matcher, value })}, ${formatSourceLabelMatcher(canaryExclusion)}`;
@@ -149,7 +148,8 @@ const selectsOnlyCanary = ({ label, operator, value }: SourceLabelMatcher, names
   if (operator.startsWith('!')) return /primary|stable/.test(value);
   if (value.includes(CANARY_HASH_PLACEHOLDER) || names.labels[label] === value) return true;
   if (replaceNameInLabelValue(value, names.canaryService ?? '', '') !== null) return true;
-  if (names.isShared === true || replaceNameInLabelValue(value, names.deployment, '') === null) return false;
+  if (names.sharesLabelsWithStable === true || replaceNameInLabelValue(value, names.deployment, '') === null)
+    return false;
   // Flagger's primary is named `NAME-primary`, which only a trailing wildcard matches. The Service `NAME` does not
   // belong to the canary.
   const isExactWorkloadLabel =
@@ -173,9 +173,9 @@ const compactQueryWhitespace = (query: string): string =>
 export interface VersionNeutralQuery {
   readonly query: string;
   /** The labels whose matchers were replaced with matchers on a different label. */
-  readonly replaced: readonly string[];
+  readonly replacedLabels: readonly string[];
   /** True if the original query measured stable or both versions together, instead of only the canary. */
-  readonly wasWider: boolean;
+  readonly includedStable: boolean;
 }
 
 export const NO_VERSION_LABEL_REASON =
@@ -226,23 +226,25 @@ export const rewriteQueryForEitherVersion = (
   });
   if (text.includes(STABLE_HASH_PLACEHOLDER) || selectsStableSeries(matchers, names))
     return problem(READS_STABLE_REASON);
-  const query = matchers.reduceRight(
-    (rest, { node, replacement }) =>
-      replacement === null ? rest : `${rest.slice(0, node.from)}${replacement}${rest.slice(node.to)}`,
-    text,
-  );
+  // Matchers are replaced starting from the last, so that the positions of the earlier ones stay valid.
+  let query = text;
+  for (const { node, replacement } of matchers.toReversed()) {
+    if (replacement !== null) query = `${query.slice(0, node.from)}${replacement}${query.slice(node.to)}`;
+  }
   const replacedLabels = new Set(
     matchers
       .filter(({ label, replacement }) => replacement?.startsWith(`${label}=`) === false)
       .map(({ label }) => label),
   );
-  const wasWider = !matchers.some((matcher) => selectsOnlyCanary(matcher, names));
+  const includedStable = !matchers.some((matcher) => selectsOnlyCanary(matcher, names));
   if (hasPerVersionPlaceholder(query) && !query.includes(CANARY_HASH_PLACEHOLDER))
-    return ok({ query, replaced: [...replacedLabels], wasWider });
+    return ok({ query, replacedLabels: [...replacedLabels], includedStable });
+  if (query.includes('nginx_ingress'))
+    return problem(
+      'ingress-nginx labels canary and stable differently, so one query cannot cover both. Use `preset: nginx`',
+    );
   return problem(
-    query.includes('nginx_ingress')
-      ? 'ingress-nginx labels canary and stable differently, so one query cannot cover both. Use `preset: nginx`'
-      : `${NO_VERSION_LABEL_REASON}. If the app exports these series, add \`pod=~"{{pods}}"\` to each selector`,
+    `${NO_VERSION_LABEL_REASON}. If the app exports these series, add \`pod=~"{{pods}}"\` to each selector`,
   );
 };
 
@@ -256,17 +258,17 @@ export const mergeCanaryAndStableQueries = (
   names: CanaryIdentifiers,
 ): VersionNeutralQuery | null => {
   const canaryQuery = rewriteQueryForEitherVersion(canary, names);
-  if (!canaryQuery.ok || canaryQuery.value.wasWider) return null;
+  if (!canaryQuery.ok || canaryQuery.value.includedStable) return null;
   const stableAsCanary = [
     stable.replaceAll(STABLE_HASH_PLACEHOLDER, CANARY_HASH_PLACEHOLDER),
-    ...['', '-canary'].map((suffix) => stable.replaceAll('-primary', suffix)),
-    ...[names.stableService ?? '']
-      .filter(Boolean)
-      .map((name) => stable.replaceAll(`"${name}"`, `"${names.canaryService}"`)),
+    stable.replaceAll('-primary', ''),
+    stable.replaceAll('-primary', '-canary'),
   ];
-  return stableAsCanary.some(
+  if (names.stableService) {
+    stableAsCanary.push(stable.replaceAll(`"${names.stableService}"`, `"${names.canaryService}"`));
+  }
+  const isSameQuery = stableAsCanary.some(
     (candidate) => candidate !== stable && compactQueryWhitespace(candidate) === compactQueryWhitespace(canary),
-  )
-    ? canaryQuery.value
-    : null;
+  );
+  return isSameQuery ? canaryQuery.value : null;
 };

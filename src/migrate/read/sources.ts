@@ -91,7 +91,7 @@ const isRelevantDocument = (text: string): boolean =>
 export const createSourceObject = (
   content: unknown,
   file: string | null = null,
-  lineOf: SourceObject['lineOf'] = () => null,
+  findLine: SourceObject['findLine'] = () => null,
 ): SourceObject => {
   const { apiVersion, kind, metadata, jobs, runs } = asRecord(content);
   const { name, generateName, namespace } = asRecord(metadata);
@@ -102,7 +102,7 @@ export const createSourceObject = (
     namespace: asString(namespace) || null,
     file,
     content,
-    lineOf,
+    findLine,
   };
 };
 
@@ -181,7 +181,8 @@ export const isSourceOfKind = (source: SourceObject, ...kinds: readonly Resource
   kinds.some((kind) => source.type === formatKindWithGroup(kind));
 
 const countSharedPathSegments = ({ file: firstFile }: SourceObject, { file: secondFile }: SourceObject): number => {
-  const [firstSegments, secondSegments] = [(firstFile ?? '').split('/'), (secondFile ?? '').split('/')];
+  const firstSegments = (firstFile ?? '').split('/');
+  const secondSegments = (secondFile ?? '').split('/');
   const firstDifference = firstSegments.findIndex((part, index) => part !== secondSegments[index]);
   return firstDifference < 0 ? firstSegments.length : firstDifference;
 };

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { parseArgoCondition } from '../../../src/migrate/argo/condition.ts';
-import { convertRatioToErrorCounters, toRunnerReachableUrl } from '../../../src/migrate/metrics/prometheus.ts';
+import { toRunnerReachableUrl } from '../../../src/migrate/metrics/connection.ts';
+import { convertRatioToErrorCounters } from '../../../src/migrate/metrics/error-ratio.ts';
 import {
   CANARY_HASH_PLACEHOLDER,
   READS_STABLE_REASON,
@@ -59,7 +60,7 @@ describe('rewriteQueryForEitherVersion', () => {
     services: ['web', 'web-canary'],
     apps: ['front'],
     labels: { role: 'canary' },
-    byPods: false,
+    sharesOneService: false,
   };
 
   test.each([
@@ -97,7 +98,7 @@ describe('rewriteQueryForEitherVersion', () => {
 
   test('selects by workload instead of by a Service that both versions share', () => {
     expect(
-      rewriteQueryForEitherVersion('istio_x{destination_service_name="web"}', { ...names, byPods: true }),
+      rewriteQueryForEitherVersion('istio_x{destination_service_name="web"}', { ...names, sharesOneService: true }),
     ).toMatchObject({
       value: { query: 'istio_x{destination_workload="{{deployment}}"}' },
     });

@@ -23,6 +23,14 @@ import {
 } from '../read/sources.ts';
 import type { MigrationContext } from '../release.ts';
 import {
+  buildCutoverRoutePatches,
+  buildRoutePatchCommands,
+  explainRemainingServiceReference,
+  listRouteSources,
+  type RoutePatch,
+  selectNonEmptyRoutePatches,
+} from './routes.ts';
+import {
   buildPinAutoscalerCommand,
   buildRestoreAutoscalerCommands,
   buildScaleAndWaitCommands,
@@ -38,15 +46,7 @@ import {
   formatLiveValueLookup,
   GUARD_STEP_DESCRIPTION,
   type SourceObjectRef,
-} from './cutover-script.ts';
-import {
-  buildCutoverRoutePatches,
-  buildRoutePatchCommands,
-  explainRemainingServiceReference,
-  listRouteSources,
-  type RoutePatch,
-  selectNonEmptyRoutePatches,
-} from './routes.ts';
+} from './script.ts';
 
 // Plans the cutover from Flagger. The objects that Flagger creates and owns are defined in flagger 1.44.0,
 // pkg/canary/deployment_controller.go and pkg/router/.
@@ -57,7 +57,7 @@ interface FlaggerCutoverState {
   readonly primary: SourceObject;
   /** All objects that were read from the Canary's namespace. */
   readonly sources: readonly SourceObject[];
-  readonly rerouted: readonly RoutePatch[];
+  readonly routePatches: readonly RoutePatch[];
   /** The objects that Flagger created and that are unused after the cutover. */
   readonly unusedObjects: readonly SourceObject[];
 }
@@ -86,9 +86,8 @@ const findFlaggerCutoverBlocker = (
     readFieldNumber(status, 'canaryWeight')
   )
     return `A rollout is in progress (\`${readFieldText(status, 'phase')}\`). Rerun \`migrate\` when it has finished.`;
-  return serializeNormalizedPodSpec(target) === serializeNormalizedPodSpec(primary)
-    ? null
-    : `\`${formatSourceTitle(target)}\` differs from the serving pods, for example after a failed release. A cutover would send it all traffic. Revert it to match \`${primary.name}\`, then rerun \`migrate\`.`;
+  if (serializeNormalizedPodSpec(target) === serializeNormalizedPodSpec(primary)) return null;
+  return `\`${formatSourceTitle(target)}\` differs from the serving pods, for example after a failed release. A cutover would send it all traffic. Revert it to match \`${primary.name}\`, then rerun \`migrate\`.`;
 };
 
 /** Lists the ConfigMaps and Secrets that Flagger copies for the primary, as `configmap/NAME` and `secret/NAME`. */
@@ -112,13 +111,13 @@ const buildDeleteCanaryCommands = (canary: SourceObject): readonly string[] => {
   const allFinalizers = listFieldItems(getSubfield(getRootField(canary), 'metadata', 'finalizers')).map((finalizer) =>
     readFieldText(finalizer),
   );
-  const finalizers = allFinalizers.filter((finalizer) => finalizer !== FLAGGER_FINALIZER);
-  return [
-    ...(allFinalizers.includes(FLAGGER_FINALIZER)
-      ? [formatKubectlPatch(canary, { metadata: { finalizers }, spec: { revertOnDeletion: false } })]
-      : []),
-    formatKubectlCommand('delete', canary, '--cascade=orphan'),
-  ];
+  const commands: string[] = [];
+  if (allFinalizers.includes(FLAGGER_FINALIZER)) {
+    const finalizers = allFinalizers.filter((finalizer) => finalizer !== FLAGGER_FINALIZER);
+    commands.push(formatKubectlPatch(canary, { metadata: { finalizers }, spec: { revertOnDeletion: false } }));
+  }
+  commands.push(formatKubectlCommand('delete', canary, '--cascade=orphan'));
+  return commands;
 };
 
 /** Points the primary's Services at the target Deployment. The two Deployments' selectors differ in one label. */
@@ -170,26 +169,27 @@ const listUnsharedPrimaryConfigs = ({ canary, sources }: FlaggerCutoverState): r
 };
 
 const buildFlaggerCutoverSteps = (state: FlaggerCutoverState): readonly CutoverStep[] => {
-  const { canary, target, primary, sources, rerouted, unusedObjects } = state;
-  const [autoscalers, primaryAutoscalers] = [
-    findWorkloadAutoscalers(target, sources),
-    findWorkloadAutoscalers(primary, sources).filter((autoscaler) => isSourceOwnedBy(autoscaler, canary)),
-  ];
-  const guards = [target, ...selectNonEmptyRoutePatches(rerouted).map(({ route }) => route)].map((source) =>
+  const { canary, target, primary, sources, routePatches, unusedObjects } = state;
+  const autoscalers = findWorkloadAutoscalers(target, sources);
+  const primaryAutoscalers = findWorkloadAutoscalers(primary, sources).filter((autoscaler) =>
+    isSourceOwnedBy(autoscaler, canary),
+  );
+  const guards = [target, ...selectNonEmptyRoutePatches(routePatches).map(({ route }) => route)].map((source) =>
     buildUnchangedGuardCommand(source, 'metadata.generation'),
   );
   return [
-    { why: GUARD_STEP_DESCRIPTION, commands: [buildUnchangedGuardCommand(canary, 'status.phase'), ...guards] },
+    { description: GUARD_STEP_DESCRIPTION, commands: [buildUnchangedGuardCommand(canary, 'status.phase'), ...guards] },
     {
-      why: "Stop if a ConfigMap or Secret differs from the primary's copy, because that change was never promoted.",
+      description:
+        "Stop if a ConfigMap or Secret differs from the primary's copy, because that change was never promoted.",
       commands: listTrackedConfigs(canary).map((key) => buildChecksumCompareCommand(canary, key)),
     },
     {
-      why: 'Delete the Canary and orphan its objects. The primary keeps serving.',
+      description: 'Delete the Canary and orphan its objects. The primary keeps serving.',
       commands: buildDeleteCanaryCommands(canary),
     },
     {
-      why: "Scale your Deployment to the primary's replica count.",
+      description: "Scale your Deployment to the primary's replica count.",
       commands: [
         `replicas=${formatLiveValueLookup(primary, 'spec.replicas')}`,
         ...autoscalers.map(buildPinAutoscalerCommand),
@@ -197,22 +197,22 @@ const buildFlaggerCutoverSteps = (state: FlaggerCutoverState): readonly CutoverS
       ],
     },
     {
-      why: 'Point the Services and route at it, and wait for proxies to update.',
+      description: 'Point the Services and route at it, and wait for proxies to update.',
       commands: [
         ...buildCopyTrafficPolicyCommands(state),
         ...buildServiceSelectorPatches(state),
-        ...buildRoutePatchCommands(rerouted),
+        ...buildRoutePatchCommands(routePatches),
         DRAIN_COMMAND,
       ],
     },
     {
-      why: "Delete Flagger's objects, which no longer get traffic.",
+      description: "Delete Flagger's objects, which no longer get traffic.",
       commands: [...unusedObjects, ...primaryAutoscalers, primary, ...listUnsharedPrimaryConfigs(state)].map((source) =>
         formatKubectlCommand('delete', source),
       ),
     },
     {
-      why: "Re-enable your autoscaler with the primary's replica range.",
+      description: "Re-enable your autoscaler with the primary's replica range.",
       commands: autoscalers.flatMap((autoscaler) =>
         buildRestoreAutoscalerCommands(
           autoscaler,
@@ -221,60 +221,6 @@ const buildFlaggerCutoverSteps = (state: FlaggerCutoverState): readonly CutoverS
       ),
     },
   ];
-};
-
-const buildFlaggerCutoverPlan = (
-  objects: Pick<FlaggerCutoverState, 'canary' | 'target' | 'primary'>,
-  context: MigrationContext,
-  provider: string,
-): CutoverResult => {
-  const { canary, target, primary } = objects;
-  const [{ sources }, spec] = [context, getSpecField(canary)];
-  const rerouting = {
-    from: `${getApexServiceName(spec)}-primary`,
-    to: getServiceNameAfterCutover(spec, provider),
-    canary: `${getApexServiceName(spec)}-canary`,
-  };
-  // For a user's Ingress or ApisixRoute, Flagger creates a second one for the canary.
-  const canaryRoutes = listRouteSources(context).filter(
-    (route) => isSourceOwnedBy(route, canary) && /^(?:Ingress|ApisixRoute)\./.test(route.type),
-  );
-  const rerouted = buildCutoverRoutePatches(
-    listRouteSources(context).filter((route) => !canaryRoutes.includes(route)),
-    rerouting,
-  );
-  // If no route was found, requests may reach the primary by an unknown path, so a cutover is unsafe.
-  if (provider !== 'kubernetes' && canaryRoutes.length === 0 && selectNonEmptyRoutePatches(rerouted).length === 0)
-    return problem(NO_ROUTE_REASON);
-  const services = [rerouting.canary, rerouting.from].filter((name) => name !== rerouting.to);
-  const unreferencedServices = services.filter((name) => explainRemainingServiceReference(rerouted, name) === null);
-  const spare = [
-    ...canaryRoutes,
-    ...sources.filter(
-      (source) => isSourceOfKind(source, SERVICE, DESTINATION_RULE) && unreferencedServices.includes(source.name),
-    ),
-  ];
-  const keptObjects = sources.filter(
-    (source) =>
-      isSourceOwnedBy(source, canary) &&
-      !spare.includes(source) &&
-      (isSourceOfKind(source, SERVICE) || listRouteSources(context).includes(source)),
-  );
-  return ok({
-    before: [
-      ...buildSuspendSyncNotes([canary, target]),
-      `Find everything other than this namespace's routes that refers to \`${rerouting.from}\` or its label, such as clients, policies, PodDisruptionBudgets and monitors. Make it cover \`${target.name}\` too.`,
-    ],
-    moves: buildFlaggerCutoverSteps({ canary, target, primary, sources, rerouted, unusedObjects: spare }),
-    after: [
-      ...services.flatMap((name) => explainRemainingServiceReference(rerouted, name) ?? []),
-      'Remove the Canary from your manifests. Give the Deployment `replicas` or an autoscaler.',
-      ...keptObjects.map(
-        (source) =>
-          `Add \`${formatSourceTitle(source)}\` to your manifests, using the output of \`kubectl get -o yaml\`.`,
-      ),
-    ],
-  });
 };
 
 /**
@@ -291,11 +237,58 @@ export const planFlaggerCutover = (
     return problem(
       `Cutover is not supported for the provider \`${provider}\`, which does not select pods through Services alone.`,
     );
-  const [target = null, primary = null] = ['', '-primary'].map((suffix) =>
-    findReferencedSource(sources, canary, DEPLOYMENT, `${readFieldText(spec, 'targetRef', 'name')}${suffix}`),
-  );
+  const targetName = readFieldText(spec, 'targetRef', 'name');
+  const target = findReferencedSource(sources, canary, DEPLOYMENT, targetName);
+  const primary = findReferencedSource(sources, canary, DEPLOYMENT, `${targetName}-primary`);
   if (target === null || primary === null)
     return problem('The target Deployment or its primary does not exist, so Flagger has not initialised this Canary.');
   const blocker = findFlaggerCutoverBlocker(canary, target, primary);
-  return blocker === null ? buildFlaggerCutoverPlan({ canary, target, primary }, context, provider) : problem(blocker);
+  if (blocker !== null) return problem(blocker);
+
+  const rerouting = {
+    from: `${getApexServiceName(spec)}-primary`,
+    to: getServiceNameAfterCutover(spec, provider),
+    canary: `${getApexServiceName(spec)}-canary`,
+  };
+  // For a user's Ingress or ApisixRoute, Flagger creates a second one for the canary.
+  const canaryRoutes = listRouteSources(context).filter(
+    (route) => isSourceOwnedBy(route, canary) && /^(?:Ingress|ApisixRoute)\./.test(route.type),
+  );
+  const routePatches = buildCutoverRoutePatches(
+    listRouteSources(context).filter((route) => !canaryRoutes.includes(route)),
+    rerouting,
+  );
+  // If no route was found, requests may reach the primary by an unknown path, so a cutover is unsafe.
+  if (provider !== 'kubernetes' && canaryRoutes.length === 0 && selectNonEmptyRoutePatches(routePatches).length === 0)
+    return problem(NO_ROUTE_REASON);
+
+  const services = [rerouting.canary, rerouting.from].filter((name) => name !== rerouting.to);
+  const unreferencedServices = services.filter((name) => explainRemainingServiceReference(routePatches, name) === null);
+  const unusedObjects = [
+    ...canaryRoutes,
+    ...sources.filter(
+      (source) => isSourceOfKind(source, SERVICE, DESTINATION_RULE) && unreferencedServices.includes(source.name),
+    ),
+  ];
+  const keptObjects = sources.filter(
+    (source) =>
+      isSourceOwnedBy(source, canary) &&
+      !unusedObjects.includes(source) &&
+      (isSourceOfKind(source, SERVICE) || listRouteSources(context).includes(source)),
+  );
+  return ok({
+    before: [
+      ...buildSuspendSyncNotes([canary, target]),
+      `Find everything other than this namespace's routes that refers to \`${rerouting.from}\` or its label, such as clients, policies, PodDisruptionBudgets and monitors. Make it cover \`${target.name}\` too.`,
+    ],
+    steps: buildFlaggerCutoverSteps({ canary, target, primary, sources, routePatches, unusedObjects }),
+    after: [
+      ...services.flatMap((name) => explainRemainingServiceReference(routePatches, name) ?? []),
+      'Remove the Canary from your manifests. Give the Deployment `replicas` or an autoscaler.',
+      ...keptObjects.map(
+        (source) =>
+          `Add \`${formatSourceTitle(source)}\` to your manifests, using the output of \`kubectl get -o yaml\`.`,
+      ),
+    ],
+  });
 };

@@ -16,7 +16,7 @@ export interface CutoverStep {
    * The step's description. It must not contain text from the cluster, because it is written into the script as a
    * comment.
    */
-  readonly why: string;
+  readonly description: string;
   readonly commands: readonly string[];
 }
 
@@ -24,7 +24,7 @@ export interface CutoverPlan {
   /** The manual tasks before the script is run. `after` lists those that follow it. */
   readonly before: readonly string[];
   /** The steps of the cutover script, in order. */
-  readonly moves: readonly CutoverStep[];
+  readonly steps: readonly CutoverStep[];
   readonly after: readonly string[];
 }
 
@@ -104,10 +104,11 @@ const KEDA_PAUSED_ANNOTATION = 'autoscaling.keda.sh/paused-replicas';
  * Pins the autoscaler to `$replicas`. The new pods are idle until they get traffic, so the autoscaler would otherwise
  * remove them just before it arrives.
  */
-export const buildPinAutoscalerCommand = (autoscaler: SourceObject): string =>
-  isSourceOfKind(autoscaler, SCALED_OBJECT)
-    ? formatKubectlCommand('annotate', autoscaler, '--overwrite', `${KEDA_PAUSED_ANNOTATION}="$replicas"`)
-    : formatPatchWithShellVariables(autoscaler, '{"spec":{"minReplicas":$replicas,"maxReplicas":$replicas}}');
+export const buildPinAutoscalerCommand = (autoscaler: SourceObject): string => {
+  if (isSourceOfKind(autoscaler, SCALED_OBJECT))
+    return formatKubectlCommand('annotate', autoscaler, '--overwrite', `${KEDA_PAUSED_ANNOTATION}="$replicas"`);
+  return formatPatchWithShellVariables(autoscaler, '{"spec":{"minReplicas":$replicas,"maxReplicas":$replicas}}');
+};
 
 /** Builds the commands that unpin the autoscaler, and give it the replica range of `rangeSource`. */
 export const buildRestoreAutoscalerCommands = (
@@ -117,28 +118,29 @@ export const buildRestoreAutoscalerCommands = (
   const isKeda = isSourceOfKind(autoscaler, SCALED_OBJECT);
   const keys = isKeda ? ['minReplicaCount', 'maxReplicaCount'] : ['minReplicas', 'maxReplicas'];
   const spec = Object.fromEntries(keys.map((key) => [key, readFieldNumber(getSpecField(rangeSource), key)]));
-  return [
-    formatKubectlPatch(autoscaler, { spec }),
-    ...(isKeda ? [formatKubectlCommand('annotate', autoscaler, `${KEDA_PAUSED_ANNOTATION}-`)] : []),
-  ];
+  const commands = [formatKubectlPatch(autoscaler, { spec })];
+  if (isKeda) commands.push(formatKubectlCommand('annotate', autoscaler, `${KEDA_PAUSED_ANNOTATION}-`));
+  return commands;
 };
 
 /** Syncing must be suspended, because a GitOps tool would recreate the Canary or Rollout during the cutover. */
 export const buildSuspendSyncNotes = (sources: readonly SourceObject[]): readonly string[] => {
-  const owners = sources.flatMap((source) => {
+  // The sources are visited in reverse, so that each tool's note names the first object that the tool manages.
+  const titlesByOwner = new Map<string, string>();
+  for (const source of sources.toReversed()) {
     const owner = findManagingTool(source.content as KubeObject, []);
-    return owner === null ? [] : [[describeManagingTool(owner), formatSourceTitle(source)] as const];
-  });
-  return [...new Map(owners.toReversed())].map(
+    if (owner !== null) titlesByOwner.set(describeManagingTool(owner), formatSourceTitle(source));
+  }
+  return [...titlesByOwner].map(
     ([owner, title]) =>
       `\`${title}\` is managed by ${owner}. Suspend syncing until your manifests match the cluster after the cutover.`,
   );
 };
 
-export const renderCutoverScript = ({ moves }: CutoverPlan): string =>
+export const renderCutoverScript = ({ steps }: CutoverPlan): string =>
   [
     '#!/bin/sh\nset -eux',
-    ...moves
+    ...steps
       .filter(({ commands }) => commands.length > 0)
-      .map(({ why, commands }, index) => [`# ${index + 1}. ${why}`, ...commands].join('\n')),
+      .map(({ description, commands }, index) => [`# ${index + 1}. ${description}`, ...commands].join('\n')),
   ].join('\n\n');
