@@ -59,11 +59,6 @@ export const executeInvocation = async (
   return { reporting, spec: null, result };
 };
 
-type ActorAuthorisation = Awaited<ReturnType<typeof authorizeCommandActor>>;
-
-const isActorAuthorised = (actor: ActorAuthorisation): actor is Extract<ActorAuthorisation, { ok: unknown }> =>
-  'ok' in actor;
-
 /** Checks that this event and its actor may release, connects to the cluster, and runs `run`, `plan` or `rollback`. */
 const authoriseAndRunRelease = async (
   run: Invocation,
@@ -74,8 +69,8 @@ const authoriseAndRunRelease = async (
   const { github, timeouts } = reporting;
   if (spec.command === 'rollback') {
     const actor = await authorizeCommandActor(run.context, github, spec.command);
-    if (!isActorAuthorised(actor))
-      return replyWithRejection(run, reporting, spec.command, buildRejection(actor.refused.code, actor.refused.text));
+    if (!actor.ok)
+      return replyWithRejection(run, reporting, spec.command, buildRejection(actor.problem.code, actor.problem.text));
   }
   const context = await timeouts.during(async () =>
     withPullRequest(github, await resolvePullRequestHead(github, run.context)),
@@ -157,11 +152,11 @@ const authoriseAndRunControlCommand = async (
 ): Promise<JobResult> => {
   const github = reporting.github && withRateLimitRetry(reporting.github, run.cancelled, run.log.headline);
   const actor = await authorizeCommandActor(run.context, github, spec.command);
-  if (!isActorAuthorised(actor)) return toJobResult(buildRejection(actor.refused.code, actor.refused.text));
+  if (!actor.ok) return toJobResult(buildRejection(actor.problem.code, actor.problem.text));
   onAuthorised();
   const cluster = connectToCluster(run, reporting, ids.holder);
   if (!cluster.ok) return toJobResult(buildKubeconfigRejection(cluster.problem));
-  const { by, comment } = actor.ok;
+  const { by, comment } = actor.value;
   const host = createCommandHost(run, reporting, spec, cluster.value, ids);
   const adapters = createCommandAdapters(run, reporting, spec, cluster.value);
   return runControlCommand(host, adapters, spec, {

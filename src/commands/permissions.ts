@@ -2,8 +2,9 @@
 // `followers`.
 
 import { buildRejectionFromFindings } from '../model/rejection.ts';
+import type { PreflightInput } from '../preflight/context.ts';
 import type { NeededPermissions } from '../preflight/needed-permissions.ts';
-import { discoverReleasePermissions, type PreflightInput } from '../preflight/preflight.ts';
+import { discoverReleasePermissions } from '../preflight/preflight.ts';
 import { withMergedRoleAdvice } from '../preflight/role-advice.ts';
 import { type JobResult, toJobResult } from '../rollout/reconciler/run-to-end.ts';
 import type { Application } from '../whole-release/application.ts';

@@ -14,7 +14,7 @@ import type { StateStore } from '../ports/state-store.ts';
 import { buildFirstReleasePlan } from '../preflight/first-release.ts';
 import { withCheckJobs } from '../preflight/jobs.ts';
 import { buildPlanDetails } from '../preflight/plan-details.ts';
-import { type PreflightResult, runPreflight } from '../preflight/preflight.ts';
+import { type PreflightResult, type ReadyPreflight, runPreflight } from '../preflight/preflight.ts';
 import { buildUnchangedOutcome } from '../preflight/unchanged.ts';
 import { withWorkflowChecks } from '../preflight/workflows.ts';
 import { buildWorkloadRequest } from '../preflight/workload-request.ts';
@@ -198,8 +198,6 @@ const runDeploymentPreflight = async (input: ReleaseInput, namespace: string): P
   const pendingResult = runPreflight({ ...input, namespace, now: input.clock.now(), signal: input.cancelled });
   return withCheckJobs(input, await withWorkflowChecks(input, pendingResult));
 };
-
-type ReadyPreflight = Extract<PreflightResult, { kind: 'ready' }>;
 
 const buildPlanOutcome = async (
   input: ReleaseInput,

@@ -1,5 +1,6 @@
 import type { Reason } from '../model/reason.ts';
 import { toSafeSingleLine } from '../report/escape.ts';
+import { ok, problem, type Result } from '../util/units.ts';
 import { type VerifiedComment, verifyCommentCommand } from './chatops.ts';
 import type { GitHubClient } from './client.ts';
 import type { RunContext } from './context.ts';
@@ -56,29 +57,25 @@ export const authorizeCommandActor = async (
   context: RunContext,
   github: GitHubClient | null,
   command: string,
-): Promise<{ readonly ok: Actor } | { readonly refused: Reason }> => {
+): Promise<Result<Actor, Reason>> => {
   if (context.event === 'issue_comment') {
     const verification = await verifyCommentCommand(context, github, command);
-    if (!('ok' in verification)) return verification;
-    return command === 'rollback'
-      ? { refused: buildManualRollbackReason(context) }
-      : { ok: { by: verification.ok.by, comment: verification.ok } };
+    if (!verification.ok) return verification;
+    if (command === 'rollback') return problem(buildManualRollbackReason(context));
+    return ok({ by: verification.value.by, comment: verification.value });
   }
   if (context.event !== '' && !COMMAND_EVENTS.has(context.event)) {
-    return {
-      refused: buildUntrustedEventReason(
-        `anyone can trigger the event \`${toSafeSingleLine(context.event, 60)}\`, and only pull request comments can be verified`,
-      ),
-    };
+    const text = `anyone can trigger the event \`${toSafeSingleLine(context.event, 60)}\`, and only pull request comments can be verified`;
+    return problem(buildUntrustedEventReason(text));
   }
-  if (context.origin !== 'same') return { refused: buildUntrustedEventReason('the event comes from a fork') };
+  if (context.origin !== 'same') return problem(buildUntrustedEventReason('the event comes from a fork'));
   const { cause } = context;
   const needsNoPermissionCheck =
     cause.kind === 'writer' || UNRESTRICTED_COMMANDS.has(command) || isAbortByGitHubApp(context, command);
   const denialReason = needsNoPermissionCheck ? null : await checkSenderWriteAccess(context, github, cause);
-  return denialReason === null
-    ? { ok: { by: getTriggeringActor(context), comment: null } }
-    : { refused: buildUntrustedEventReason(`${denialReason}. ${suggestOtherTriggers(command)}`) };
+  if (denialReason !== null)
+    return problem(buildUntrustedEventReason(`${denialReason}. ${suggestOtherTriggers(command)}`));
+  return ok({ by: getTriggeringActor(context), comment: null });
 };
 
 /**

@@ -2,7 +2,7 @@ import { ROLLOUT_COMMANDS } from '../model/command.ts';
 import type { Reason, ReasonCode } from '../model/reason.ts';
 import type { Rollout } from '../model/rollout.ts';
 import { toSafeSingleLine } from '../report/escape.ts';
-import type { Ms } from '../util/units.ts';
+import { type Ms, ok, problem, type Result } from '../util/units.ts';
 import type { GitHubClient } from './client.ts';
 import { describeGitHubProblem } from './client.ts';
 import { type CommentEvent, type IssueComment, parseIssueComment } from './comment-event.ts';
@@ -27,11 +27,7 @@ export interface VerifiedComment {
   readonly rolloutId: string | null;
 }
 
-export type CommentVerification = { readonly ok: VerifiedComment } | CommandRefusal;
-
-interface CommandRefusal {
-  readonly refused: Reason;
-}
+type CommandRefusal = Result<never, Reason>;
 
 /**
  * The commands that a `/canary` comment may contain. `rollback` only gets a reply, because a finished rollout has no
@@ -39,9 +35,7 @@ interface CommandRefusal {
  */
 export const COMMENT_COMMANDS: readonly string[] = ['status', ...ROLLOUT_COMMANDS, 'rollback'];
 
-const buildCommandRefusal = (code: ReasonCode, text: string): CommandRefusal => ({
-  refused: { code, text, metric: null },
-});
+const buildCommandRefusal = (code: ReasonCode, text: string): CommandRefusal => problem({ code, text, metric: null });
 const refuseUntrustedEvent = (text: string): CommandRefusal => buildCommandRefusal('untrusted-event', text);
 const refuseCommand = (text: string): CommandRefusal => buildCommandRefusal('command-refused', text);
 
@@ -78,7 +72,7 @@ export const verifyCommentCommand = async (
   context: RunContext,
   github: GitHubClient | null,
   command: string,
-): Promise<CommentVerification> => {
+): Promise<Result<VerifiedComment, Reason>> => {
   const { repository, comment: event } = context;
   if (context.event !== 'issue_comment' || event === null) return refuseUntrustedEvent('the event is not a comment');
   const refusal = checkCommentEvent(event) ?? checkCommentCommand(event.comment.body, command);
@@ -93,21 +87,19 @@ export const verifyCommentCommand = async (
     refetchCommentCreationTime(github, repository, id, event.comment),
     fetchRepositoryAccess(github, repository, person),
   ]);
-  if (typeof createdAt !== 'number') return createdAt;
+  if (!createdAt.ok) return createdAt;
   if (permission.kind === 'unknown' && permission.isRateLimited) return refuseDueToRateLimit(permission.why);
   const denialReason = describeMissingWriteAccess(permission, person.login);
   if (denialReason !== null) return refuseCommand(denialReason);
-  return {
-    ok: {
-      by: person.login,
-      id: `comment-${id}`,
-      commentId: id,
-      createdAt,
-      repository: `${repository.owner}/${repository.name}`,
-      pullRequest: issue,
-      rolloutId: parseCommentCommand(event.comment.body)?.rolloutId ?? null,
-    },
-  };
+  return ok({
+    by: person.login,
+    id: `comment-${id}`,
+    commentId: id,
+    createdAt: createdAt.value,
+    repository: `${repository.owner}/${repository.name}`,
+    pullRequest: issue,
+    rolloutId: parseCommentCommand(event.comment.body)?.rolloutId ?? null,
+  });
 };
 
 /**
@@ -119,7 +111,7 @@ const refetchCommentCreationTime = async (
   repository: NonNullable<RunContext['repository']>,
   id: number,
   eventComment: IssueComment,
-): Promise<Ms | CommandRefusal> => {
+): Promise<Result<Ms, Reason>> => {
   const response = await github.call('GET /repos/{owner}/{repo}/issues/comments/{comment_id}', {
     owner: repository.owner,
     repo: repository.name,
@@ -133,7 +125,7 @@ const refetchCommentCreationTime = async (
   if (!isCommentUnchanged(currentComment, eventComment))
     return refuseCommand('the comment was changed. Write a new one');
   const createdAt = Date.parse(currentComment.createdAt ?? '');
-  return Number.isFinite(createdAt) ? createdAt : refuseCommand('GitHub does not say when the comment was written');
+  return Number.isFinite(createdAt) ? ok(createdAt) : refuseCommand('GitHub does not say when the comment was written');
 };
 
 const checkCommentEvent = ({ action, sender, isOnPullRequest, comment }: CommentEvent): CommandRefusal | null => {

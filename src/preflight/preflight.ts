@@ -27,8 +27,6 @@ import { checkPodTemplate } from './validate-references.ts';
 import { checkRoutesCanBeSplit, readRoutesAndWorkload } from './validate-routes.ts';
 import { completeManifestByDryRun } from './workload-request.ts';
 
-export type { PreflightContext as InputWithPaths, PreflightInput };
-
 export type PreflightResult =
   | { readonly kind: 'rejected'; readonly findings: readonly Finding[] }
   /** Stable already runs this version. `left` reports the manifest's other objects that differ from the cluster. */

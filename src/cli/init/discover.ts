@@ -9,7 +9,8 @@ import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { computePodShare, findCoarseFirstWeightProblem } from '../../model/pod-share.ts';
 import { buildInvalidConfigRejection } from '../../model/rejection.ts';
-import { buildPreflightContext, type InputWithPaths } from '../../preflight/preflight.ts';
+import type { PreflightContext } from '../../preflight/context.ts';
+import { buildPreflightContext } from '../../preflight/preflight.ts';
 import { ALL_TRAFFIC, ok, problem, type Result } from '../../util/units.ts';
 import type { CliContext } from '../subcommand.ts';
 import { promptForChoice } from './choose.ts';
@@ -44,7 +45,7 @@ export const buildDiscoveryInput = async (
   cli: CliContext,
   values: InitInputValues,
   cluster: ConnectedCluster,
-): Promise<Result<InputWithPaths & PermissionsInput, StopReason>> => {
+): Promise<Result<PreflightContext & PermissionsInput, StopReason>> => {
   const config = parseConfigFromFlags(cli, values);
   if (!isReleaseConfig(config)) return problem(buildInvalidConfigRejection(listConfigErrors(config)));
   const input = await buildCliPreflightInput(cli, config, cluster);

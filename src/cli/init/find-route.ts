@@ -2,7 +2,7 @@
 import { createListRef, type ObjectCache } from '../../kube/objects/objects.ts';
 import { buildRejectionFromFindings } from '../../model/rejection.ts';
 import { chooseRouteForWorkload, withInferredService } from '../../preflight/choose-route.ts';
-import type { InputWithPaths } from '../../preflight/preflight.ts';
+import type { PreflightContext } from '../../preflight/context.ts';
 import { buildWorkloadRequest } from '../../preflight/workload-request.ts';
 import { readObjectsIntoCache } from '../../rollout/reconciler/observe.ts';
 import { toApiErrorFinding } from '../../rules/cluster/api-errors.ts';
@@ -22,7 +22,7 @@ export interface DiscoveredRoute {
 
 const selectStableService = async (
   cli: CliContext,
-  input: InputWithPaths,
+  input: PreflightContext,
   cache: ObjectCache,
 ): Promise<Result<string | null, StopReason>> => {
   const request = await withInferredService(input, buildWorkloadRequest(input), cache);
@@ -38,7 +38,7 @@ const selectStableService = async (
  * come first.
  */
 const listRouteChoices = async (
-  input: InputWithPaths,
+  input: PreflightContext,
   name: string,
 ): Promise<readonly PromptChoice<readonly string[]>[]> => {
   const { cluster, namespace, paths, signal } = input;
@@ -63,7 +63,7 @@ const listRouteChoices = async (
 
 export const discoverServiceAndRoute = async (
   cli: CliContext,
-  input: InputWithPaths,
+  input: PreflightContext,
 ): Promise<Result<DiscoveredRoute, StopReason>> => {
   const { cluster, workload, spec, signal } = input;
   const readResult = await readObjectsIntoCache(cluster, workload.discoveryReads(buildWorkloadRequest(input)), signal);

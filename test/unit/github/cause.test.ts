@@ -39,9 +39,9 @@ const authorizeCommand = async (
   client = createSandboxGitHubClient(sandbox.github),
 ): Promise<string> => {
   const result = await authorizeCommandActor(context, client, command);
-  if ('ok' in result) return 'ok';
-  expect(result.refused.code).toBe('untrusted-event');
-  return result.refused.text;
+  if (result.ok) return 'ok';
+  expect(result.problem.code).toBe('untrusted-event');
+  return result.problem.text;
 };
 
 const authorizeRelease = async (context: RunContext): Promise<string> =>
@@ -53,7 +53,8 @@ describe('a command from a `workflow_run` event', () => {
     async (event) => {
       expect(await authorizeCommand(buildWorkflowRunContext(event, 'helper[bot]'))).toBe('ok');
       expect(await authorizeCommandActor(buildWorkflowRunContext(event, 'mona'), null, 'promote')).toMatchObject({
-        ok: { by: 'mona' },
+        ok: true,
+        value: { by: 'mona' },
       });
       expect(sandbox.github.requests).toEqual([]);
     },
@@ -93,7 +94,8 @@ describe('a command from a `workflow_run` event', () => {
 
   test("refuses a command in a chained run if the actor's write access cannot be checked", async () => {
     expect(await authorizeCommandActor(buildWorkflowRunContext('issue_comment', 'mona'), null, 'abort')).toMatchObject({
-      refused: { code: 'untrusted-event', text: expect.stringContaining('`github-token`') },
+      ok: false,
+      problem: { code: 'untrusted-event', text: expect.stringContaining('`github-token`') },
     });
     sandbox.github.faults.push({
       matches: ({ path }) => path.includes('/permission'),

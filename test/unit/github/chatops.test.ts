@@ -30,7 +30,8 @@ afterAll(() => sandbox.github.stop());
 const verifyComment = (context: RunContext, command = 'abort') =>
   verifyCommentCommand(context, createSandboxGitHubClient(sandbox.github), command);
 const buildRefusalMatcher = (code: string, pattern: RegExp) => ({
-  refused: { code, text: expect.stringMatching(pattern), metric: null },
+  ok: false,
+  problem: { code, text: expect.stringMatching(pattern), metric: null },
 });
 
 describe('parseCommentCommand', () => {
@@ -72,7 +73,8 @@ describe('verifyCommentCommand', () => {
     const comment = postUserComment(sandbox.github, '/canary abort 5f3a9c\nit is on fire');
 
     expect(await verifyComment(buildCommentRunContext(comment))).toEqual({
-      ok: {
+      ok: true,
+      value: {
         by: 'mona',
         id: `comment-${comment.id}`,
         commentId: comment.id,
@@ -93,7 +95,7 @@ describe('verifyCommentCommand', () => {
 
     expect(
       await verifyComment(buildCommentRunContext(postUserComment(sandbox.github, '/canary abort'))),
-    ).toHaveProperty('ok');
+    ).toHaveProperty('ok', true);
   });
 
   test.each(['triage', 'read', 'none'])(

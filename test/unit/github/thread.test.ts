@@ -65,7 +65,8 @@ describe('the actor of a command', () => {
     'trusts the actor of a %j event without a permission check',
     async (event) => {
       expect(await authorizeCommandActor(buildTestRunContext({ event }), null, 'abort')).toEqual({
-        ok: { by: 'mona', comment: null },
+        ok: true,
+        value: { by: 'mona', comment: null },
       });
     },
   );
@@ -82,7 +83,8 @@ describe('the actor of a command', () => {
     expect(
       await authorizeCommandActor(buildTestRunContext({ event }), createSandboxGitHubClient(sandbox.github), 'status'),
     ).toEqual({
-      refused: { code: 'untrusted-event', text: expect.stringContaining(`\`${event}\``), metric: null },
+      ok: false,
+      problem: { code: 'untrusted-event', text: expect.stringContaining(`\`${event}\``), metric: null },
     });
   });
 
@@ -92,7 +94,8 @@ describe('the actor of a command', () => {
       const context = buildTestRunContext({ event: 'pull_request_target', origin });
 
       expect(await authorizeCommandActor(context, createSandboxGitHubClient(sandbox.github), 'abort')).toMatchObject({
-        refused: { code: 'untrusted-event' },
+        ok: false,
+        problem: { code: 'untrusted-event' },
       });
     },
   );
@@ -103,7 +106,8 @@ describe('the actor of a command', () => {
     expect(
       await authorizeCommandActor(buildCommentRunContext(comment), createSandboxGitHubClient(sandbox.github), 'abort'),
     ).toMatchObject({
-      ok: { by: 'mona', comment: { id: `comment-${comment.id}`, pullRequest: 7 } },
+      ok: true,
+      value: { by: 'mona', comment: { id: `comment-${comment.id}`, pullRequest: 7 } },
     });
   });
 
@@ -112,11 +116,12 @@ describe('the actor of a command', () => {
     const authorization = await authorizeCommandActor(context, createSandboxGitHubClient(sandbox.github), 'rollback');
 
     expect(authorization).toEqual({
-      refused: { code: 'command-refused', text: expect.stringContaining(context.workflowUrl ?? '-'), metric: null },
+      ok: false,
+      problem: { code: 'command-refused', text: expect.stringContaining(context.workflowUrl ?? '-'), metric: null },
     });
-    if ('ok' in authorization) return;
+    if (authorization.ok) return;
     await openTestThread(context, 'rollback').thread.conclude(
-      buildRejection(authorization.refused.code, authorization.refused.text),
+      buildRejection(authorization.problem.code, authorization.problem.text),
     );
     expect(listBotReplies()).toEqual([
       expect.stringContaining(
@@ -130,7 +135,8 @@ describe('the actor of a command', () => {
     const context = buildCommentRunContext(postUserComment(sandbox.github, '/canary rollback'));
 
     expect(await authorizeCommandActor(context, createSandboxGitHubClient(sandbox.github), 'rollback')).toMatchObject({
-      refused: { text: expect.stringContaining('role `read`') },
+      ok: false,
+      problem: { text: expect.stringContaining('role `read`') },
     });
   });
 });

@@ -102,10 +102,6 @@ export const formatPublicAddress = (host: unknown, path: unknown): string | null
   return `${hostname}${pathPrefix.startsWith('/') ? pathPrefix : '/'}`;
 };
 
-/** Returns the first non-empty string among the named fields, or null if there is none. */
-export const findFirstStringField = (fields: UnknownRecord, ...members: readonly string[]): string | null =>
-  members.flatMap((member) => asString(fields[member]) ?? []).find((text) => text !== '') ?? null;
-
 const MATCH_ALL_PATHS = { type: 'PathPrefix', value: '/' };
 
 /** Lists the matches of all rules. A rule without matches has one empty match, which selects every request. */
