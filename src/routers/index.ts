@@ -7,7 +7,7 @@ import { contourRouter } from './contour.ts';
 import { emissaryRouter } from './emissary.ts';
 import { f5Router } from './f5/f5.ts';
 import { gatewayApiRouter } from './gateway-api/gateway-api.ts';
-import { glooRouter } from './gloo.ts';
+import { glooRouter } from './gloo/gloo.ts';
 import { istioRouter } from './istio/istio.ts';
 import { knativeRouter } from './knative.ts';
 import { kumaRouter } from './kuma.ts';

@@ -3,7 +3,7 @@ import { listRepositoryFiles, readRepositoryFile } from '../../scripts/sources.t
 import { createObjectRef } from '../../src/kube/objects/objects.ts';
 import type { ManagingTool } from '../../src/kube/objects/owner.ts';
 import { routers } from '../../src/routers/index.ts';
-import { buildGitOpsIgnoreSnippet } from '../../src/rules/gitops/gitops.ts';
+import { buildGitOpsIgnoreSnippet } from '../../src/rules/gitops/ignore-snippets.ts';
 import { buildThreeStepPlan } from '../unit/rollout/plan.ts';
 
 const PAGE = 'docs/guides/gitops.md';

@@ -24,7 +24,7 @@ import { formatDuration } from '../../util/format.ts';
 import { getDeploymentRef } from '../../workloads/deployment/canary/version-objects.ts';
 import { toSanitizedLine } from '../../workloads/deployment/read/shape.ts';
 import { type CheckContext, defineRule, type ReportFinding } from '../define-rule.ts';
-import { buildGitOpsIgnoreSnippet } from './gitops.ts';
+import { buildGitOpsIgnoreSnippet } from './ignore-snippets.ts';
 import { checkKeelPolicy, checkOpenShiftImageTriggers } from './image-automation.ts';
 
 const POD_TEMPLATE_PATH: FieldPath = ['f:spec', 'f:template'];

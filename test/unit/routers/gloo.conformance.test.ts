@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import type { KubeObject, ObjectRef } from '../../../src/kube/objects/objects.ts';
-import { glooRouter } from '../../../src/routers/gloo.ts';
+import { glooRouter } from '../../../src/routers/gloo/gloo.ts';
 import { asArray, asRecord, type UnknownRecord } from '../../../src/util/shape.ts';
 import { defineRouterConformanceTests } from '../../conformance/router.ts';
 import type { RouterFixture } from '../../conformance/router-fixture.ts';

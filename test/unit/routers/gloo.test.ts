@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { createFencingGuard } from '../../../src/kube/objects/fencing-tokens.ts';
 import { type KubeObject, toCacheKey } from '../../../src/kube/objects/objects.ts';
 import { toWeightOnlyTraffic } from '../../../src/model/traffic.ts';
-import { glooRouter } from '../../../src/routers/gloo.ts';
+import { glooRouter } from '../../../src/routers/gloo/gloo.ts';
 import { asRecord } from '../../../src/util/shape.ts';
 import { formatRouteFindingLine } from '../../conformance/router-fixture.ts';
 import {

@@ -6,7 +6,7 @@ import { contourRouter } from '../../../src/routers/contour.ts';
 import { emissaryRouter } from '../../../src/routers/emissary.ts';
 import { f5Router } from '../../../src/routers/f5/f5.ts';
 import { gatewayApiRouter } from '../../../src/routers/gateway-api/gateway-api.ts';
-import { glooRouter } from '../../../src/routers/gloo.ts';
+import { glooRouter } from '../../../src/routers/gloo/gloo.ts';
 import { istioRouter } from '../../../src/routers/istio/istio.ts';
 import { kumaRouter } from '../../../src/routers/kuma.ts';
 import { nginxRouter } from '../../../src/routers/nginx/nginx.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { glooRouter } from '../../../src/routers/gloo.ts';
+import { glooRouter } from '../../../src/routers/gloo/gloo.ts';
 import { getSnapshotObject } from '../../conformance/world.ts';
 import { glooRouteTableCrd, glooVirtualServiceCrd } from '../../e2e/schemas/gloo.ts';
 import { createCrdValidator } from './controller-validation.ts';

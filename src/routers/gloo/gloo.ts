@@ -1,10 +1,10 @@
-import { buildAddOperation, buildRemoveOperation } from '../kube/objects/json-patch.ts';
-import type { SupportedRouteKind, TrafficRouter } from '../ports/traffic-router.ts';
-import { asRecord, isRecord, toCanonicalJson, type UnknownRecord } from '../util/shape.ts';
-import { type Json, problem } from '../util/units.ts';
-import { createRouteKind } from './base/kinds.ts';
-import { withPreviewRules } from './base/preview/inline-rules.ts';
-import type { Backend, RouteAdapter, ServiceNames } from './base/weighted/adapter.ts';
+import { buildAddOperation, buildRemoveOperation } from '../../kube/objects/json-patch.ts';
+import type { SupportedRouteKind, TrafficRouter } from '../../ports/traffic-router.ts';
+import { asRecord, isRecord, toCanonicalJson, type UnknownRecord } from '../../util/shape.ts';
+import { type Json, problem } from '../../util/units.ts';
+import { createRouteKind } from '../base/kinds.ts';
+import { withPreviewRules } from '../base/preview/inline-rules.ts';
+import type { Backend, RouteAdapter, ServiceNames } from '../base/weighted/adapter.ts';
 import {
   type BackendDescription,
   type BackendListFormat,
@@ -15,10 +15,10 @@ import {
   cloneJsonWithChanges,
   parseBackendList,
   parseRouteRules,
-} from './base/weighted/entries.ts';
-import { createWeightedRouter } from './base/weighted/router.ts';
-import { checkGlooRoute, verifyGlooRouteStatus } from './gloo/check.ts';
-import { glooPreviewAdapter, isGlooPreviewRoute } from './gloo/preview.ts';
+} from '../base/weighted/entries.ts';
+import { createWeightedRouter } from '../base/weighted/router.ts';
+import { checkGlooRoute, verifyGlooRouteStatus } from './check.ts';
+import { glooPreviewAdapter, isGlooPreviewRoute } from './preview.ts';
 import {
   DESTINATION_FIELD_POINTER,
   findUpstreamPort,
@@ -29,7 +29,7 @@ import {
   listGlooRoutes,
   locateGlooRouteList,
   resolveDestinationService,
-} from './gloo/routes.ts';
+} from './routes.ts';
 
 /**
  * A Gloo destination without a weight gets no traffic (projects/gloo/pkg/translator/route_config.go,
