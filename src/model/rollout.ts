@@ -43,7 +43,7 @@ import { type Traffic, trafficSchema, verificationLevelSchema } from './traffic.
 
 /**
  * The stages that make up the phases of a rollout. The files in `machine/phases/` define which stages each phase has,
- * and in which order.
+ * and in which order. `stage-flags.ts` has the properties of each stage.
  */
 const STAGE_NAMES = [
   // Stages of the `preparing` phase.

@@ -5,6 +5,7 @@ import type { Plan, Target } from '../../model/plan.ts';
 import type { Rollout, StepRecord } from '../../model/rollout.ts';
 import type { Sample } from '../../model/sample.ts';
 import type { MetricSpec } from '../../model/spec.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
 import { formatNumber, formatWeight } from '../../util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../util/units.ts';
 
@@ -33,7 +34,8 @@ const findRequestCountMetric = ({ metrics }: Plan): MetricSpec | null =>
  */
 export const listBypassMetrics = ({ plan, stage, traffic, undoes }: Rollout): readonly string[] => {
   const metric = findRequestCountMetric(plan);
-  const isStableUnrouted = stage.name === 'stable-ready' && traffic.verified?.canary === ALL_TRAFFIC && !undoes;
+  const isStableUnrouted =
+    hasStageFlag(stage, 'awaitsUpdatedStable') && traffic.verified?.canary === ALL_TRAFFIC && !undoes;
   return metric === null || !isStableUnrouted || traffic.wanted.canary !== ALL_TRAFFIC ? [] : [metric.name];
 };
 

@@ -2,12 +2,11 @@ import { withoutEvidence } from '../../analysis/metric-state.ts';
 import type { RolloutCommand } from '../../model/command.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { Rollout } from '../../model/rollout.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
 import { getWorkloadKind } from '../../model/workload-kind.ts';
 import type { Ms } from '../../util/units.ts';
 import { formatUntilGate } from './gates.ts';
-import { isCleanupStage } from './phases/cleaning.ts';
 import { getCurrentPlannedStep } from './phases/progressing.ts';
-import { isFallbackToCanaryStage } from './phases/promoting.ts';
 import { enterPhase, enterStageByName } from './stage.ts';
 import { wasCanaryAnalysed } from './step-gate.ts';
 import { updateStepRecord } from './steps.ts';
@@ -63,8 +62,7 @@ export const findCommandRejection = (rollout: Rollout, command: RolloutCommand):
 };
 
 /** True if the user's own deploy step is about to update stable, or has just done so. */
-export const isAtUserDeployStep = ({ stage }: Rollout): boolean =>
-  stage.name === 'read-stable' || stage.name === 'await-stable';
+export const isAtUserDeployStep = ({ stage }: Rollout): boolean => hasStageFlag(stage, 'awaitsUserDeploy');
 
 /** True if a halted promotion has just been reopened, and can still be undone. */
 const isReopenedHaltUndoable = (rollout: Rollout): boolean =>
@@ -75,13 +73,13 @@ const isReopenedHaltUndoable = (rollout: Rollout): boolean =>
  * cleanup has begun.
  */
 export const canUndoPromotion = ({ plan, stage }: Rollout): boolean =>
-  getWorkloadKind(plan.target).updatesStable && !isCleanupStage(stage.name);
+  getWorkloadKind(plan.target).updatesStable && !hasStageFlag(stage, 'isCleanup');
 
 /**
  * True if a promotion is not advancing, because it has just been reopened, or is waiting for a deploy step or a person.
  */
 const isPromotionStopped = (rollout: Rollout): boolean =>
-  rollout.observation === null || isAtUserDeployStep(rollout) || isFallbackToCanaryStage(rollout.stage.name);
+  rollout.observation === null || isAtUserDeployStep(rollout) || hasStageFlag(rollout.stage, 'isFallbackToCanary');
 
 const findApproverProblem = ({ plan }: Rollout, by: string | null): string | null => {
   const { approvers, selfApproval } = plan.conduct.approval;

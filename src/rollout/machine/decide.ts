@@ -1,8 +1,9 @@
 import { formatObjectRef } from '../../kube/objects/objects.ts';
 import type { Target } from '../../model/plan.ts';
 import type { Reason } from '../../model/reason.ts';
-import type { Observation, Rollout, RolloutEvent, StageName } from '../../model/rollout.ts';
+import type { Observation, Rollout, RolloutEvent } from '../../model/rollout.ts';
 import { describeStableRequirement, findUnmetStableRequirement } from '../../model/serving.ts';
+import { getStageFlags, hasStageFlag } from '../../model/stage-flags.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 import { describeBypassTraffic, formatAllTrafficPhrase } from './bypass-traffic.ts';
 import { findReachedUntilGate, handleRolloutCommand, requestApproval, skipRemainingSteps } from './commands.ts';
@@ -10,7 +11,7 @@ import { withDueEffects } from './effects.ts';
 import { findRolloutFailure } from './failure.ts';
 import { shouldKeepFailedCanary, withFailedCanaryKept } from './held-canary.ts';
 import { withUnusedCohortWarning } from './phases/cohort.ts';
-import { findFailoverDuringStableWait, isFailoverStage } from './phases/failover.ts';
+import { findFailoverDuringStableWait } from './phases/failover.ts';
 import {
   isStableDeployedByUser,
   isStableOnOldVersion,
@@ -18,7 +19,7 @@ import {
   shouldPauseAtPromotion,
 } from './phases/in-place.ts';
 import { getCurrentPlannedStep, getCurrentStepReplicas } from './phases/progressing.ts';
-import { describeMissingStableData, isFallbackToCanaryStage, isTrafficReturnStage } from './phases/promoting.ts';
+import { describeMissingStableData } from './phases/promoting.ts';
 import { findFreshObservation, isTrafficSplitByRouter } from './phases/stage-definition.ts';
 import { recordRolloutEvent } from './record.ts';
 import {
@@ -106,15 +107,13 @@ const isAwaitingFirstScrapes = ({ stage, plan }: Rollout, now: Ms): boolean =>
 const listActiveWaits = (rollout: Rollout, now: Ms): Rollout['waits'] => {
   if (isTerminalPhase(rollout.phase)) return [];
   const { paused, approval, stage } = rollout;
-  const metricWaits =
-    stage.name === 'bake'
-      ? listReasonsStepMustWait(rollout).filter(
-          ({ kind }) =>
-            hasStepIntervalElapsed(rollout) || (kind === 'no-data' && !isAwaitingFirstScrapes(rollout, now)),
-        )
-      : isBlockedBySuspectMetric(rollout)
-        ? listSuspectMetricWaits(rollout)
-        : [];
+  const metricWaits = hasStageFlag(stage, 'holdsStep')
+    ? listReasonsStepMustWait(rollout).filter(
+        ({ kind }) => hasStepIntervalElapsed(rollout) || (kind === 'no-data' && !isAwaitingFirstScrapes(rollout, now)),
+      )
+    : isBlockedBySuspectMetric(rollout)
+      ? listSuspectMetricWaits(rollout)
+      : [];
   return [
     ...metricWaits,
     ...(paused === null ? [] : [{ kind: 'paused', ...paused } as const]),
@@ -131,7 +130,7 @@ const hasStepIntervalElapsed = (rollout: Rollout): boolean =>
 const advanceStepClock = (rollout: Rollout, now: Ms): Rollout => {
   const { stage } = rollout;
   if (isBlockedBySuspectMetric(rollout)) return advanceSuspicionClock(rollout, now);
-  if (stage.name !== 'bake') return rollout;
+  if (!hasStageFlag(stage, 'holdsStep')) return rollout;
   if (hasStepIntervalElapsed(rollout)) return advanceSuspicionClock(rollout, now);
   const elapsedMs = isStepClockStopped(rollout) ? 0 : Math.max(0, now - stage.countedUntil);
   const heldMs = Math.min(getCurrentPlannedStep(rollout).intervalMs, stage.heldMs + elapsedMs);
@@ -142,14 +141,12 @@ const advanceStepClock = (rollout: Rollout, now: Ms): Rollout => {
   };
 };
 
-const STAGES_BEFORE_MORE_TRAFFIC: readonly StageName[] = ['scale', 'capacity', 'all-traffic'];
-
 /**
  * True if a metric became suspicious after its step ended, while the canary was scaling up or getting all traffic. The
  * rollout does not advance until the suspicion clears.
  */
 const isBlockedBySuspectMetric = (rollout: Rollout): boolean =>
-  STAGES_BEFORE_MORE_TRAFFIC.includes(rollout.stage.name) && !rollout.skipsSteps && hasSuspectMetric(rollout);
+  hasStageFlag(rollout.stage, 'blocksOnSuspectMetric') && !rollout.skipsSteps && hasSuspectMetric(rollout);
 
 /**
  * Adds up the time that a step is extended only because a metric is suspicious. All steps share one budget for this
@@ -225,7 +222,7 @@ const describeIncompleteCleanup = ({ stage, plan: { target } }: Rollout, reason:
 
 /** True if the canary has too few pods for its weight, as happens when stable is scaled up during a step. */
 const isCanaryUndersized = (rollout: Rollout): boolean =>
-  rollout.stage.name === 'bake' &&
+  hasStageFlag(rollout.stage, 'holdsStep') &&
   isTrafficSplitByRouter(rollout) &&
   findFreshObservation(rollout)?.canary != null &&
   (rollout.observation?.canary?.replicas ?? 0) < getCurrentStepReplicas(rollout);
@@ -235,7 +232,7 @@ const isCanaryUndersized = (rollout: Rollout): boolean =>
  * route was restored, and a poll detects that before the Service is deleted.
  */
 const hasCanaryBackendReappeared = (rollout: Rollout): boolean =>
-  ['remove-canary', 'give-back', 'remove-service'].includes(rollout.stage.name) &&
+  hasStageFlag(rollout.stage, 'needsRestoredRoute') &&
   isTrafficSplitByRouter(rollout) &&
   findFreshObservation(rollout)?.restored === false &&
   !rollout.restoredAgain;
@@ -260,9 +257,10 @@ const restoreRouteAgain = (rollout: Rollout, now: Ms): Rollout =>
 const wouldRaiseWeightNext = (rollout: Rollout): boolean => {
   const { phase, stage, steps, step, traffic } = rollout;
   if (phase === 'preparing') return findNextStageDefinition(rollout) === null;
-  if (stage.name === 'scale' || stage.name === 'end-cohort') return steps[step] === undefined;
-  if (stage.name === 'capacity') return traffic.wanted.canary < ALL_TRAFFIC;
-  return stage.name === 'bake' || stage.name === 'all-traffic';
+  const { stopsIfPaused } = getStageFlags(stage);
+  if (stopsIfPaused === 'before-new-step') return steps[step] === undefined;
+  if (stopsIfPaused === 'below-all-traffic') return traffic.wanted.canary < ALL_TRAFFIC;
+  return stopsIfPaused === 'always';
 };
 
 /**
@@ -278,7 +276,7 @@ const stayPaused = (rollout: Rollout, now: Ms): Rollout =>
 const hasSweepSampledMetrics = (rollout: Rollout, now: Ms): boolean =>
   rollout.checks &&
   rollout.paused !== null &&
-  rollout.stage.name === 'bake' &&
+  hasStageFlag(rollout.stage, 'holdsStep') &&
   wereAllMetricsQueriedInStage(rollout, now);
 
 const buildStillPausedReason = (by: string): Reason => ({
@@ -288,8 +286,8 @@ const buildStillPausedReason = (by: string): Reason => ({
 });
 
 const enterNextStage = (rollout: Rollout, now: Ms): Rollout => {
-  if (isFallbackToCanaryStage(rollout.stage.name)) return continueFallbackToCanary(rollout, now);
-  if (isFailoverStage(rollout.stage.name)) return continueAfterFailover(rollout, now);
+  if (hasStageFlag(rollout.stage, 'isFallbackToCanary')) return continueFallbackToCanary(rollout, now);
+  if (hasStageFlag(rollout.stage, 'isFailover')) return continueAfterFailover(rollout, now);
   if (rollout.stage.name === 'hold-canary' && shouldKeepFailedCanary(rollout))
     return withFailedCanaryKept(enterTerminalPhase(rollout, 'rolled-back', rollout.reason, now), now);
   if (shouldPauseAtPromotion(rollout)) return pauseAtUntilGate(rollout, 'until: promotion', now);
@@ -345,11 +343,12 @@ const pauseAtUntilGate = (rollout: Rollout, until: string, now: Ms): Rollout =>
 /** Adds a warning if traffic bypassed the route, or if the updated stable could not be analysed. */
 const withPromotionWarnings = (rollout: Rollout): Rollout => {
   const bypassWarning =
-    rollout.stage.name === 'stable-ready' && !rollout.undoes ? describeBypassTraffic(rollout) : null;
+    hasStageFlag(rollout.stage, 'awaitsUpdatedStable') && !rollout.undoes ? describeBypassTraffic(rollout) : null;
   if (bypassWarning !== null && !rollout.warnings.includes(bypassWarning))
     return { ...rollout, warnings: [...rollout.warnings, bypassWarning] };
   // Without a router, no traffic shifts back to stable, so no metric data is expected.
-  const isAnalysed = isTrafficReturnStage(rollout.stage.name) && !rollout.undoes && rollout.plan.abilities.allTraffic;
+  const isAnalysed =
+    hasStageFlag(rollout.stage, 'isTrafficReturn') && !rollout.undoes && rollout.plan.abilities.allTraffic;
   const missingData = isAnalysed ? describeMissingStableData(rollout) : null;
   if (missingData === null) return rollout;
   return {

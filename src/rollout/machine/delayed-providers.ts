@@ -1,6 +1,5 @@
 // Handles metrics providers whose data arrives late, in time buckets.
-import type { MetricUpdate } from '../../analysis/counted.ts';
-import { getDelayedProviderEvidenceStart } from '../../analysis/counted.ts';
+import { getDelayedProviderEvidenceStart, type MetricUpdate } from '../../analysis/counted.ts';
 import { getVersionUnderTest, markMetricWithoutData, type SampleLookup } from '../../analysis/metric-state.ts';
 import { findAwaitedMetricsProvider, findDelayedErrorCountProvider } from '../../analysis/providers/planned-buckets.ts';
 import {
@@ -14,6 +13,7 @@ import {
 import type { MetricState, Rollout } from '../../model/rollout.ts';
 import type { Sample, Series } from '../../model/sample.ts';
 import type { MetricSpec } from '../../model/spec.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
 import { formatDuration, formatTime } from '../../util/format.ts';
 import type { Ms, VersionRole } from '../../util/units.ts';
 
@@ -33,7 +33,7 @@ const getFirstBucketEndAtWeight = ({ stage }: Rollout, provider: TimeBuckets): M
 const getRequiredMetricDataEndTime = (rollout: Rollout, provider: TimeBuckets): Ms =>
   Math.max(
     getFirstBucketEndAtWeight(rollout, provider),
-    rollout.stage.name === 'bake' ? getNextBucketBoundary(provider, rollout.stage.countedUntil) : 0,
+    hasStageFlag(rollout.stage, 'holdsStep') ? getNextBucketBoundary(provider, rollout.stage.countedUntil) : 0,
   );
 
 const getLastReportedBucketEnd = (rollout: Rollout, { toldUntil }: MetricState): Ms =>

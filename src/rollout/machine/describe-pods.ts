@@ -1,10 +1,8 @@
-import type { Rollout, RolloutEvent, StageName } from '../../model/rollout.ts';
-
-/** The stages that wait for canary pods to become ready. */
-const STAGES_AWAITING_CANARY_PODS: readonly StageName[] = ['canary', 'scale', 'capacity'];
+import type { Rollout, RolloutEvent } from '../../model/rollout.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
 
 const findCanaryFailureReason = ({ stage, observation }: Rollout): string | null =>
-  STAGES_AWAITING_CANARY_PODS.includes(stage.name) ? (observation?.canary?.failure ?? null) : null;
+  hasStageFlag(stage, 'reportsCanaryStartErrors') ? (observation?.canary?.failure ?? null) : null;
 
 /** Returns why the canary's pods fail to start, or null while they are starting normally. The text is untrusted. */
 export const findCanaryStartError = (rollout: Rollout): string | null =>

@@ -9,6 +9,7 @@ import { formatLoadRequest } from '../../model/load.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { MetricState, Rollout, RolloutEvent, StageName } from '../../model/rollout.ts';
 import { findReadyStableRequirement } from '../../model/serving.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
 import type { VerificationLevel } from '../../model/traffic.ts';
 import { describeCanaryStart } from '../../model/workload-kind.ts';
 import { formatDuration, formatWeight } from '../../util/format.ts';
@@ -17,10 +18,8 @@ import { formatAllTrafficPhrase } from './bypass-traffic.ts';
 import { describeAllMetrics, describeMetricState } from './describe-metrics.ts';
 import { describeNewCanaryStartError } from './describe-pods.ts';
 import { isDrainConfirmed } from './drain.ts';
-import { isCleanupStage } from './phases/cleaning.ts';
 import { isStableOnOldVersion, isStableUpdatedInPlace } from './phases/in-place.ts';
 import { describeLoadErrorRates, getLoadStageDurationMs } from './phases/load.ts';
-import { isFallbackToCanaryStage } from './phases/promoting.ts';
 import { recordRolloutEvent } from './record.ts';
 import { findStageDefinition, isTerminalPhase } from './stage.ts';
 import { hasStepPassedWithoutData } from './steps.ts';
@@ -82,13 +81,10 @@ const formatPodCount = (count: number): string => `${count} ${count === 1 ? 'pod
 
 // --- heartbeat ----------------------------------------------------------------
 
-/** The stages in which the metrics describe the current weight. */
-const STAGES_WITH_CURRENT_METRICS: readonly StageName[] = ['bake', 'all-traffic', 'return-some', 'return-all'];
-
 /** Builds the periodic log line with the canary weight, the current activity and the latest metrics. */
 export const buildHeartbeatEntry = (rollout: Rollout, now: Ms): JournalEntry => {
   const weight = `Canary at ${formatWeight(rollout.traffic.wanted.canary)}`;
-  const metrics = STAGES_WITH_CURRENT_METRICS.includes(rollout.stage.name) ? describeAllMetrics(rollout, now) : '';
+  const metrics = hasStageFlag(rollout.stage, 'logsMetricsInHeartbeat') ? describeAllMetrics(rollout, now) : '';
   return createLogEntry(rollout, now, joinSentences(`${weight}, ${describeCurrentActivity(rollout, now)}`, metrics));
 };
 
@@ -97,16 +93,13 @@ const describeCurrentActivity = (rollout: Rollout, now: Ms): string => {
   if (paused !== null) return `paused for ${formatDuration(now - paused.since)}`;
   if (isAwaitingApproval(rollout)) return 'waiting for approval';
   const intervalMs = plan.steps[step]?.intervalMs ?? 0;
-  if (stage.name === 'bake' && stage.heldMs < intervalMs)
+  if (hasStageFlag(stage, 'holdsStep') && stage.heldMs < intervalMs)
     return `${formatDuration(stage.heldMs)} of ${formatDuration(intervalMs)}`;
   if (rollout.waits.length > 0) return 'waiting for more data';
   return `waiting for ${findStageDefinition(rollout)?.waitingFor(rollout, now) ?? 'the analysis'}`;
 };
 
 // --- analysis -----------------------------------------------------------------
-
-/** The stages in which the outcome is already decided, so that a suspicious metric is not logged. */
-const STAGES_IGNORING_SUSPICION: readonly StageName[] = ['way-back', 'drain', 'stable-ready'];
 
 const describeMetricSamples = (before: Rollout, event: RolloutEvent, recorded: Rollout): readonly JournalEntry[] => {
   if (event.kind !== 'sampled') return [];
@@ -138,7 +131,7 @@ const describeNewSuspectMetric = (before: Rollout, state: MetricState, now: Ms):
   const startsHolding =
     verdict.kind === 'held' &&
     previousState?.verdict.kind !== 'held' &&
-    !STAGES_IGNORING_SUSPICION.includes(before.stage.name);
+    !hasStageFlag(before.stage, 'hidesSuspectMetrics');
   return startsHolding
     ? [createLogEntry(before, now, `Holding the weight. ${name}: ${verdict.explanation}`, 'warning')]
     : [];
@@ -193,7 +186,7 @@ const describeErrorsAndWarnings = (before: Rollout, event: RolloutEvent, after: 
   const loadError = after.load?.trouble ?? null;
   // With `route: replicas`, the canary has no pod until the `shift` stage has started one, so load errors are expected
   // then.
-  if (loadError !== null && loadError !== before.load?.trouble && after.stage.name !== 'shift')
+  if (loadError !== null && loadError !== before.load?.trouble && !hasStageFlag(after.stage, 'setsStepWeight'))
     return [createLogEntry(after, event.now, `Could not analyse \`load\`: ${loadError}`, 'warning')];
   const podError = describeNewCanaryStartError(before, event, after);
   const warnings = [...(podError === null ? [] : [podError]), ...after.warnings.slice(before.warnings.length)];
@@ -208,7 +201,7 @@ const isLastResortWrite = ({ open }: Rollout, id: number): boolean =>
  * otherwise null.
  */
 const findPrescaleReplicas = ({ stage, open }: Rollout, id: number): number | null => {
-  const effect = stage.name === 'bake' ? open.find((candidate) => candidate.id === id) : undefined;
+  const effect = hasStageFlag(stage, 'holdsStep') ? open.find((candidate) => candidate.id === id) : undefined;
   const isScaling = effect?.kind === 'write' && !effect.superseded && effect.intent.kind === 'workload';
   return isScaling && effect.intent.stage.kind === 'canary' ? effect.intent.stage.replicas : null;
 };
@@ -250,7 +243,7 @@ const describeStateTransition = (before: Rollout, event: RolloutEvent, after: Ro
   if (before.phase !== 'rolling-back' && after.phase === 'rolling-back') {
     return [createLogEntry(after, event.now, `Rolling back. ${after.reason?.text ?? ''}`, 'error')];
   }
-  if (!isFallbackToCanaryStage(before.stage.name) && after.stage.name === 'keep-canary') {
+  if (!hasStageFlag(before.stage, 'isFallbackToCanary') && after.stage.name === 'keep-canary') {
     return [
       createLogEntry(
         after,
@@ -282,14 +275,8 @@ const describeEnteredStage = (before: Rollout, event: RolloutEvent, after: Rollo
     : [...lines, createLogEntry(after, event.now, text, isRoutineStage(after) ? 'debug' : 'info')];
 };
 
-/**
- * The stages that are logged only at `debug` level, because they are bookkeeping or their result is logged a moment
- * later. If one is slow, it appears in the heartbeat.
- */
-const ROUTINE_STAGES: readonly StageName[] = ['claim', 'canary-service', 'settle', 'remove-service', 'unclaim'];
-
 const isRoutineStage = (rollout: Rollout): boolean =>
-  ROUTINE_STAGES.includes(rollout.stage.name) || (rollout.stage.name === 'scale' && !needsCanaryScaleUp(rollout));
+  hasStageFlag(rollout.stage, 'isRoutine') || (rollout.stage.name === 'scale' && !needsCanaryScaleUp(rollout));
 
 const needsCanaryScaleUp = ({ plan, step, observation }: Rollout): boolean =>
   (observation?.canary?.replicas ?? 0) < (plan.steps[step]?.canaryReplicas ?? 0);
@@ -297,9 +284,12 @@ const needsCanaryScaleUp = ({ plan, step, observation }: Rollout): boolean =>
 /** True if this transition ended the drain. That includes skipping the stage because the canary was already drained. */
 const hasDrainEnded = (before: Rollout, after: Rollout): boolean => {
   if (before.stage.name === 'drain') return after.stage.name !== 'drain';
-  const isReturned = before.stage.name === 'way-back' || before.stage.name === 'return-all';
+  const isReturned = hasStageFlag(before.stage, 'precedesDrain');
   return (
-    isReturned && after.traffic.firstAt !== null && after.stage.name !== 'drain' && isCleanupStage(after.stage.name)
+    isReturned &&
+    after.traffic.firstAt !== null &&
+    after.stage.name !== 'drain' &&
+    hasStageFlag(after.stage, 'isCleanup')
   );
 };
 

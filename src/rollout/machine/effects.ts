@@ -1,22 +1,15 @@
 import { isBaselineStep, usesStableBaseline } from '../../analysis/baseline.ts';
 import { computeMinStepDuration, getMinRateWindowMs } from '../../analysis/query-windows.ts';
 import { hasCanaryUsers } from '../../model/cohort.ts';
-import {
-  type Effect,
-  type MetricState,
-  RETRY_NEVER,
-  type Rollout,
-  type StageName,
-  type WriteIntent,
-} from '../../model/rollout.ts';
+import { type Effect, type MetricState, RETRY_NEVER, type Rollout, type WriteIntent } from '../../model/rollout.ts';
 import type { MetricSpec } from '../../model/spec.ts';
+import { getStageFlags, hasStageFlag } from '../../model/stage-flags.ts';
 import type { Ms } from '../../util/units.ts';
 import { getBypassQueryDueTime, getBypassQueryRangeStart, listBypassMetrics } from './bypass-traffic.ts';
 import { getDrainDeadline } from './drain.ts';
 import { getDrainQueryDueTime, getDrainQueryRangeStart, shouldReadDrainCounters } from './drain-counters.ts';
 import { computeCanaryLoadShare, shouldSendLoad } from './phases/load.ts';
 import { getCurrentPlannedStep } from './phases/progressing.ts';
-import { isTrafficReturnStage } from './phases/promoting.ts';
 import { findSmokeTestResult } from './phases/smoke.ts';
 import { findFreshObservation, isRouteChangeSettling, isTrafficSplitByRouter } from './phases/stage-definition.ts';
 import { listCheckWakeUpTimes, listDueCheckRequests, withDueChecksRequested } from './phases/workflows.ts';
@@ -78,8 +71,11 @@ const hasOpenEffect = (rollout: Rollout, kind: Effect['kind']): boolean =>
  * rollback returns traffic, the save has its own retry delay, so that it never delays the rollback.
  */
 const getStateSaveDueTime = ({ stage, revision, savedRevision, savedAt }: Rollout): Ms => {
-  const retryAt =
-    stage.name === 'way-back' ? savedAt + SAVE_RETRY_MS : stage.retryAt === RETRY_NEVER ? 0 : stage.retryAt;
+  const retryAt = hasStageFlag(stage, 'rollsBackTraffic')
+    ? savedAt + SAVE_RETRY_MS
+    : stage.retryAt === RETRY_NEVER
+      ? 0
+      : stage.retryAt;
   return Math.max(retryAt, savedRevision < revision ? 0 : savedAt + SAVE_INTERVAL_MS);
 };
 
@@ -98,7 +94,7 @@ const scheduleStageWrite = (rollout: Rollout, now: Ms): Rollout => {
   const lane = isRollbackWrite(intent) ? 'way-back' : 'forward';
   if (open.some((effect) => effect.kind === 'write' && (effect.lane === lane || !effect.superseded))) return rollout;
   // The autoscaler's original `minReplicas` is restored only when no write that raises it can land afterwards.
-  if (['release-autoscaler', 'hold-canary'].includes(stage.name) && hasOpenEffect(rollout, 'resize')) return rollout;
+  if (hasStageFlag(stage, 'awaitsAutoscalerResize') && hasOpenEffect(rollout, 'resize')) return rollout;
   // A forward write waits until the state is saved. A rollback never does.
   if (lane === 'forward' && rollout.savedRevision < rollout.revision) return rollout;
   return addEffect(recordWriteSent(rollout, intent, now), { kind: 'write', intent, lane, superseded: false }, now);
@@ -179,39 +175,21 @@ const scheduleWorkflowChecks = (rollout: Rollout, now: Ms): Rollout => {
 
 // --- queries ----------------------------------------------------------------
 
-const STAGES_WITH_QUERIES: readonly StageName[] = [
-  'end-cohort',
-  'shift',
-  'smoke',
-  'bake',
-  'scale',
-  'capacity',
-  'all-traffic',
-  'read-stable',
-  'await-stable',
-  'return-some',
-  'return-all',
-  'way-back',
-  'drain',
-];
-/** The stages in which `query` metrics are analysed. Their query window needs a constant weight. */
-const STAGES_WITH_CONSTANT_WEIGHT: readonly StageName[] = ['bake', 'return-some', 'return-all'];
-
 const getMetricDueTime = (rollout: Rollout, spec: MetricSpec, state: MetricState): Ms => {
   if (spec.kind !== 'measured')
     return lacksEndOfStepSample(rollout, state) ? Math.min(state.nextAt, rollout.stage.countedUntil) : state.nextAt;
   if (shouldReadDrainCounters(rollout)) return Math.max(state.nextAt, getDrainQueryDueTime(rollout));
-  const { verifiedAt, name } = rollout.stage;
-  if (verifiedAt === null || !STAGES_WITH_CONSTANT_WEIGHT.includes(name)) return Number.POSITIVE_INFINITY;
+  const { verifiedAt } = rollout.stage;
+  if (verifiedAt === null || !hasStageFlag(rollout.stage, 'hasConstantWeight')) return Number.POSITIVE_INFINITY;
   return Math.max(state.nextAt, getMeasurementDueTime(rollout, spec, state, verifiedAt));
 };
 
 /** Returns, for each `query` metric, when to check which pods the provider has scraped at the new weight. */
 const listScrapeTimeQueryDueTimes = (rollout: Rollout): readonly (readonly [name: string, due: Ms])[] => {
-  const { verifiedAt, name } = rollout.stage;
+  const { verifiedAt } = rollout.stage;
   if (
     verifiedAt === null ||
-    !STAGES_WITH_CONSTANT_WEIGHT.includes(name) ||
+    !hasStageFlag(rollout.stage, 'hasConstantWeight') ||
     rollout.observation === null ||
     isBaselineStep(rollout)
   )
@@ -228,7 +206,7 @@ const listMetricDueTimes = (rollout: Rollout): readonly (readonly [name: string,
   const hasHadRequests = rollout.traffic.firstAt !== null || rollout.traffic.wanted.mirror > 0;
   const canQuery = (hasHadRequests || isBaselineStep(rollout)) && rollout.observation !== null;
   const bypassMetrics = listBypassMetrics(rollout);
-  if (!canQuery || (bypassMetrics.length === 0 && !STAGES_WITH_QUERIES.includes(rollout.stage.name))) return [];
+  if (!canQuery || (bypassMetrics.length === 0 && getStageFlags(rollout.stage).metrics === 'off')) return [];
   return rollout.plan.metrics.flatMap((spec) => {
     if (bypassMetrics.length > 0 && !bypassMetrics.includes(spec.name)) return [];
     const state = rollout.metrics.find(({ name }) => name === spec.name);
@@ -319,7 +297,7 @@ const listWakeUpTimes = (rollout: Rollout, now: Ms): readonly Ms[] => {
     ...(hasOpenEffect(rollout, 'query')
       ? []
       : [...listMetricDueTimes(rollout), ...listScrapeTimeQueryDueTimes(rollout)].map(([, due]) => due)),
-    ...(stage.name === 'bake'
+    ...(hasStageFlag(stage, 'holdsStep')
       ? [
           // A paused step, or one without metric data, needs no timer for its end, because its clock is stopped.
           isStepClockStopped(rollout)
@@ -353,46 +331,23 @@ const scheduleWakeUpTimer = (rollout: Rollout, now: Ms): Rollout => {
 
 const needsClusterPoll = (rollout: Rollout): boolean => {
   const hasWrite = findStageDefinition(rollout)?.intent(rollout) !== null;
-  return !hasWrite || rollout.stage.write.kind === 'done' || rollout.stage.name === 'bake';
+  return !hasWrite || rollout.stage.write.kind === 'done' || hasStageFlag(rollout.stage, 'holdsStep');
 };
-
-const STAGES_READING_PODS: readonly StageName[] = [
-  'canary',
-  'scale',
-  'capacity',
-  'read-stable',
-  'await-stable',
-  'stable-ready',
-  'revert-stable',
-  'keep-capacity',
-];
-
-/**
- * The stages that poll quickly to confirm a weight. Most routers apply one within a tenth of a second, and a release
- * sets many.
- */
-const STAGES_CONFIRMING_WEIGHT: readonly StageName[] = [
-  'route-entry',
-  'shift',
-  'all-traffic',
-  'return-some',
-  'return-all',
-];
 
 /**
  * Returns the time between two polls of the cluster. Polls are frequent at the start of a stage and then back off.
  * During a step, they are as frequent as the API request budget allows.
  */
 const getPollIntervalMs = (rollout: Rollout, now: Ms): Ms => {
-  const { name, since } = rollout.stage;
+  const { stage } = rollout;
   if (needsFullPollForBackend(rollout)) return 200;
   if (hasSuspectedCounterReset(rollout)) return 1_000;
-  if (name === 'settle' || isRouteChangeSettling(rollout, now)) return getSettlingPollIntervalMs(rollout);
-  if (name === 'bake' || name === 'load' || (name === 'drain' && isTrafficSplitByRouter(rollout)))
+  if (stage.name === 'settle' || isRouteChangeSettling(rollout, now)) return getSettlingPollIntervalMs(rollout);
+  if (hasStageFlag(stage, 'pollsSlowly') || (stage.name === 'drain' && isTrafficSplitByRouter(rollout)))
     return rollout.plan.timings.observeMs;
-  const age = now - since;
-  if (age < 30_000 && isTrafficReturnStage(name) && rollout.stage.verifiedAt !== null) return 500;
-  if (age < 1_000 && STAGES_CONFIRMING_WEIGHT.includes(name)) return 100;
+  const age = now - stage.since;
+  if (age < 30_000 && hasStageFlag(stage, 'isTrafficReturn') && stage.verifiedAt !== null) return 500;
+  if (age < 1_000 && hasStageFlag(stage, 'pollsQuicklyAtStart')) return 100;
   return age < 5_000 ? 200 : age < 30_000 ? 500 : age < 60_000 ? 2_000 : 5_000;
 };
 
@@ -411,7 +366,7 @@ const getSettlingPollIntervalMs = ({ stage, lookedAt, plan: { timings } }: Rollo
  * True if the router reports a problem with a backend, and the last light poll cannot show which Service is affected.
  */
 const needsFullPollForBackend = ({ stage, observation }: Rollout): boolean =>
-  stage.name === 'bake' &&
+  hasStageFlag(stage, 'holdsStep') &&
   observation?.verification?.kind === 'pending' &&
   observation.verification.taken === true &&
   observation.canary?.endpoints === null;
@@ -421,7 +376,7 @@ const hasSuspectedCounterReset = ({ metrics }: Rollout): boolean => metrics.some
 
 const getPollDueTime = (rollout: Rollout, now: Ms): Ms => {
   const changedAt = rollout.stage.write.kind === 'done' ? rollout.stage.write.at : rollout.stage.since;
-  const isChangeExpected = rollout.stage.name !== 'bake' || rollout.stage.write.kind === 'done';
+  const isChangeExpected = !hasStageFlag(rollout.stage, 'holdsStep') || rollout.stage.write.kind === 'done';
   const isFirstPollAfterChange =
     findFreshObservation(rollout) === null && rollout.lookedAt <= changedAt && isChangeExpected;
   const settledAt = rollout.stage.since + rollout.plan.timings.standMs;
@@ -433,11 +388,11 @@ const getPollDueTime = (rollout: Rollout, now: Ms): Ms => {
 };
 
 const selectPollDepth = (rollout: Rollout, now: Ms): Extract<Effect, { kind: 'observe' }>['depth'] => {
-  const { name } = rollout.stage;
+  const { stage } = rollout;
   const needsPods =
     hasSuspectedCounterReset(rollout) ||
     isPodPollDue(rollout, now) ||
-    STAGES_READING_PODS.includes(name) ||
-    ((name === 'shift' || name === 'way-back') && rollout.plan.abilities.unit === 'pods');
-  return needsPods ? 'pods' : name === 'bake' && !needsFullPollForBackend(rollout) ? 'light' : 'full';
+    hasStageFlag(stage, 'readsPods') ||
+    (hasStageFlag(stage, 'readsPodsIfSplitByPods') && rollout.plan.abilities.unit === 'pods');
+  return needsPods ? 'pods' : hasStageFlag(stage, 'holdsStep') && !needsFullPollForBackend(rollout) ? 'light' : 'full';
 };

@@ -3,13 +3,8 @@
 import { isSameImage } from '../../kube/objects/image-name.ts';
 import { hasCanaryUsers } from '../../model/cohort.ts';
 import type { Reason, ReasonCode } from '../../model/reason.ts';
-import {
-  type Observation,
-  RETRY_NEVER,
-  type Rollout,
-  type StageName,
-  type VersionStatus,
-} from '../../model/rollout.ts';
+import { type Observation, RETRY_NEVER, type Rollout, type VersionStatus } from '../../model/rollout.ts';
+import { getStageFlags, hasStageFlag } from '../../model/stage-flags.ts';
 import { describeCanaryWorkload, describeStableWorkload, getWorkloadKind } from '../../model/workload-kind.ts';
 import { formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
@@ -21,7 +16,6 @@ import {
   isStableUpdatedInPlace,
 } from './phases/in-place.ts';
 import { checkLoadFailure } from './phases/load.ts';
-import { isTrafficReturnStage } from './phases/promoting.ts';
 import { findSmokeTestResult } from './phases/smoke.ts';
 import { findFreshObservation, type StageDefinition } from './phases/stage-definition.ts';
 import { findCheckFailureReason } from './phases/workflows.ts';
@@ -76,7 +70,7 @@ const checkRolloutTimeout = (rollout: Rollout, now: Ms): Reason | null => {
  * replicas.
  */
 const isAutoscalerPinPending = ({ plan, phase, stage }: Rollout): boolean =>
-  plan.target.autoscaler !== null && phase === 'preparing' && ['claim', 'hold-autoscaler'].includes(stage.name);
+  plan.target.autoscaler !== null && phase === 'preparing' && hasStageFlag(stage, 'precedesAutoscalerPin');
 
 /** True if the user's own canary Deployment has a different image than the one being released. */
 const hasUnexpectedCanaryImage = ({ plan }: Rollout, canary: VersionStatus): boolean =>
@@ -117,7 +111,7 @@ const checkExternalChanges = (rollout: Rollout): Reason | null => {
       `${describeStableWorkload(target)} was scaled down ${scaleText} during the rollout`,
     );
   }
-  const hasCanary = rollout.phase !== 'preparing' || ['settle', 'load', 'workflows'].includes(rollout.stage.name);
+  const hasCanary = rollout.phase !== 'preparing' || hasStageFlag(rollout.stage, 'checksCanaryWhilePreparing');
   if (hasCanary && observation.canary === null)
     return createFailureReason('canary-not-ready', `${describeCanaryWorkload(target)} was deleted during the rollout`);
   if (hasCanary && observation.canary !== null && hasUnexpectedCanaryImage(rollout, observation.canary))
@@ -128,8 +122,7 @@ const checkExternalChanges = (rollout: Rollout): Reason | null => {
   const driftedImage = findDriftedCanaryImage(rollout, observation);
   if (driftedImage !== null)
     return createFailureReason('image-moved', `A canary pod runs ${driftedImage}, which is not the analysed image`);
-  const stagesWithFixedRoute: readonly StageName[] = ['settle', 'bake'];
-  if (stagesWithFixedRoute.includes(rollout.stage.name) && findFreshObservation(rollout)?.asWanted === false) {
+  if (hasStageFlag(rollout.stage, 'needsUnchangedRoute') && findFreshObservation(rollout)?.asWanted === false) {
     return createFailureReason(
       'route-changed',
       formatRouteChangedMessage(observation.changedBy, observation.trafficProblem),
@@ -143,8 +136,6 @@ const checkSmokeTestResult = (rollout: Rollout): Reason | null => {
   return failureText === null ? null : createFailureReason('check-failed', `Check failed: ${failureText}`);
 };
 
-const STAGES_WITH_CANARY_TRAFFIC: readonly StageName[] = ['scale', 'shift', 'smoke', 'bake', 'capacity', 'all-traffic'];
-
 /**
  * True if the canary has had ready pods and gets user requests. With `route: replicas`, that holds only in the `bake`
  * stage, because its pods start during the shift.
@@ -152,7 +143,8 @@ const STAGES_WITH_CANARY_TRAFFIC: readonly StageName[] = ['scale', 'shift', 'smo
 const isCanaryServingUsers = ({ committedAt, plan, stage, traffic }: Rollout): boolean =>
   committedAt === null &&
   hasCanaryUsers({ plan }, traffic.wanted) &&
-  (stage.name === 'bake' || (plan.abilities.unit === 'requests' && STAGES_WITH_CANARY_TRAFFIC.includes(stage.name)));
+  hasStageFlag(stage, 'needsReadyCanary') &&
+  (plan.abilities.unit === 'requests' || hasStageFlag(stage, 'holdsStep'));
 
 /**
  * Returns a failure if a version has traffic but no ready pods, if an adapter reports a permanent error, or if stable
@@ -173,10 +165,10 @@ const checkVersionHealth = (rollout: Rollout): Reason | null => {
   }
   const endpointsFailure = isCanaryServingUsers(rollout) ? checkServiceEndpoints(rollout, observation) : null;
   if (endpointsFailure !== null) return endpointsFailure;
-  if (isTrafficReturnStage(rollout.stage.name) && observation.stable?.ready === 0) {
+  if (hasStageFlag(rollout.stage, 'isTrafficReturn') && observation.stable?.ready === 0) {
     return createFailureReason('promote-failed', 'The updated stable has no ready pods');
   }
-  if (rollout.stage.name === 'stable-ready') {
+  if (hasStageFlag(rollout.stage, 'awaitsUpdatedStable')) {
     if (isStableUpdatedInPlace(rollout.plan) && isStableDownWithTraffic(rollout))
       return createFailureReason('promote-failed', 'Stable lost all ready pods during its update');
     const driftedImage = findDriftedStableImage(observation, rollout.analysed);
@@ -199,7 +191,7 @@ const checkServiceEndpoints = (
   if (canaryService === null) return null;
   if (canary?.endpoints === 0)
     return createFailureReason('canary-not-ready', `Service ${canaryService} has no endpoints`);
-  if (stage.name !== 'bake' || verification?.kind !== 'pending' || verification.taken !== true) return null;
+  if (!hasStageFlag(stage, 'holdsStep') || verification?.kind !== 'pending' || verification.taken !== true) return null;
   // A light poll does not show which Service is missing. A full poll follows at once.
   if (canary?.endpoints === null) return null;
   return stable?.endpoints === 0
@@ -210,19 +202,8 @@ const checkServiceEndpoints = (
       );
 };
 
-const STAGES_WITH_ANALYSIS: readonly StageName[] = [
-  'end-cohort',
-  'shift',
-  'bake',
-  'return-some',
-  'return-all',
-  'capacity',
-  'scale',
-  'all-traffic',
-];
-
 const checkAnalysisVerdict = (rollout: Rollout, now: Ms): Reason | null => {
-  if (!STAGES_WITH_ANALYSIS.includes(rollout.stage.name) || rollout.undoes) return null;
+  if (getStageFlags(rollout.stage).metrics !== 'analysed' || rollout.undoes) return null;
   if (rollout.committedAt !== null && isCanaryDownAndStableUp(rollout)) return null;
   const verdict = findMetricFailure(rollout, now) ?? checkPodAnalysis(rollout);
   if (verdict === null || rollout.committedAt === null) return verdict;
@@ -238,7 +219,7 @@ const checkAnalysisVerdict = (rollout: Rollout, now: Ms): Reason | null => {
  * that the canary is not ready.
  */
 const getStageTimeoutReasonCode = ({ plan, stage }: Rollout, definition: StageDefinition): ReasonCode =>
-  plan.abilities.unit === 'pods' && stage.name === 'shift' ? 'canary-not-ready' : definition.code;
+  plan.abilities.unit === 'pods' && hasStageFlag(stage, 'setsStepWeight') ? 'canary-not-ready' : definition.code;
 
 /**
  * How long a rollback or a committed promotion waits for an unreachable API server. Replacing a control plane takes

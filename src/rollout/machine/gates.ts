@@ -4,6 +4,7 @@
 import type { Rollout } from '../../model/rollout.ts';
 import { isStableUpdatedUnderTraffic } from '../../model/serving.ts';
 import type { Until } from '../../model/spec.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
 import { formatWeight } from '../../util/format.ts';
 import { isStableDeployedByUser, isStableUpdatedInPlace } from './phases/in-place.ts';
 
@@ -13,7 +14,7 @@ export const formatUntilGate = (until: Until): string =>
 /** True if the rollout was paused at an `until` gate, or is waiting for the user's deploy step. */
 export const isAtUntilGate = (rollout: Rollout): boolean =>
   (rollout.phase === 'left' && rollout.untilReached) ||
-  (isStableDeployedByUser(rollout) && ['read-stable', 'await-stable'].includes(rollout.stage.name));
+  (isStableDeployedByUser(rollout) && hasStageFlag(rollout.stage, 'awaitsUserDeploy'));
 
 const joinWithAnd = (names: readonly string[]): string =>
   names.length < 2 ? (names[0] ?? 'nothing') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;

@@ -25,9 +25,10 @@ import { applyUncountedErrorsToVerdict, trackUncountedServerErrors } from '../..
 import { analyseMetrics, getMetricCalibration, type MetricInput } from '../../analysis/verdict.ts';
 import { POD_NAME_PATTERN } from '../../analysis/verdict-text.ts';
 import { isCountingCohortTraffic } from '../../model/cohort.ts';
-import type { MetricState, Observation, Rollout, StageName } from '../../model/rollout.ts';
+import type { MetricState, Observation, Rollout } from '../../model/rollout.ts';
 import type { Sample } from '../../model/sample.ts';
 import type { MeasuredSpec, MetricSpec } from '../../model/spec.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
 import { formatCount } from '../../util/format.ts';
 import type { Ms, VersionRole } from '../../util/units.ts';
 import { recordDelayedSamples, withProviderLagWarning } from './delayed-providers.ts';
@@ -188,15 +189,12 @@ const NEW_WEIGHT_PERIOD_MS: Ms = 10_000;
  */
 const MAX_QUERY_INTERVAL_MS: Ms = 5_000;
 
-/** The short stages that end as soon as a scrape brings the data they wait for. */
-const STAGES_AWAITING_SCRAPE: readonly StageName[] = ['end-cohort', 'return-some', 'return-all', 'drain'];
-
 const getQueryIntervalMs = (rollout: Rollout, spec: MetricSpec, now: Ms): Ms => {
   if (spec.kind === 'measured') return spec.everyMs;
   const { counterMs } = rollout.plan.timings;
   const sampleMs = Math.min(rollout.plan.timings.sampleMs, MAX_QUERY_INTERVAL_MS);
   const isNew = isWeightRecentlySet(rollout, now);
-  if (STAGES_AWAITING_SCRAPE.includes(rollout.stage.name)) return Math.min(sampleMs, Math.max(500, counterMs / 2));
+  if (hasStageFlag(rollout.stage, 'awaitsScrape')) return Math.min(sampleMs, Math.max(500, counterMs / 2));
   return rollout.phase === 'progressing' && !isNew ? sampleMs : Math.min(sampleMs, Math.max(1_000, counterMs));
 };
 

@@ -3,6 +3,7 @@ import { PODS_METRIC_NAME } from '../../model/pod-health.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { Observation, Rollout } from '../../model/rollout.ts';
 import { isStableUpdatedUnderTraffic } from '../../model/serving.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 
 /**
@@ -38,7 +39,12 @@ export const recordObservedPods = (rollout: Rollout, { health, ...observation }:
  */
 export const needsFinalPodPoll = (rollout: Rollout): boolean => {
   const { pods, plan, step, stage } = rollout;
-  if (pods === undefined || stage.name !== 'bake' || stage.trouble !== null || !isPodAnalysisActive(rollout))
+  if (
+    pods === undefined ||
+    !hasStageFlag(stage, 'holdsStep') ||
+    stage.trouble !== null ||
+    !isPodAnalysisActive(rollout)
+  )
     return false;
   const isLastStepOver = step === plan.steps.length - 1 && stage.heldMs >= (plan.steps[step]?.intervalMs ?? 0);
   return isLastStepOver && pods.at < stage.countedUntil && isStableUpdatedUnderTraffic(plan);
@@ -47,7 +53,7 @@ export const needsFinalPodPoll = (rollout: Rollout): boolean => {
 /** True if the next poll during a step must also read the pods. */
 export const isPodPollDue = (rollout: Rollout, now: Ms): boolean => {
   const { pods, stage } = rollout;
-  if (pods === undefined || stage.name !== 'bake' || !isPodAnalysisActive(rollout)) return false;
+  if (pods === undefined || !hasStageFlag(stage, 'holdsStep') || !isPodAnalysisActive(rollout)) return false;
   const hasUnreadyPod = pods.canary.pods.some(({ isReady }) => !isReady);
   return (
     pods.isDue ||

@@ -8,9 +8,9 @@ import {
   type Rollout,
   type RolloutEvent,
   type Stage,
-  type StageName,
   type WriteOutcome,
 } from '../../model/rollout.ts';
+import { getStageFlags, hasStageFlag } from '../../model/stage-flags.ts';
 import type { Ms } from '../../util/units.ts';
 import { recordApplicationProgress } from './application.ts';
 import { listBypassMetrics, recordBypassTraffic } from './bypass-traffic.ts';
@@ -87,7 +87,7 @@ const recordEffectResult = (rollout: Rollout, effect: Effect, event: EffectResul
           trouble: `could not save the rollout state: ${event.reason}`,
           troubleCode: event.code ?? null,
           // A failed save must not delay the rollback's write.
-          retryAt: rollout.stage.name === 'way-back' ? rollout.stage.retryAt : event.now + SAVE_RETRY_MS,
+          retryAt: hasStageFlag(rollout.stage, 'rollsBackTraffic') ? rollout.stage.retryAt : event.now + SAVE_RETRY_MS,
         },
       };
     case 'sampled':
@@ -194,7 +194,7 @@ const getWriteRetryDelayMs = ({ attempts }: Stage): Ms =>
  * undo.
  */
 const repeatRollbackWrite = (rollout: Rollout, now: Ms): Rollout =>
-  rollout.stage.name === 'way-back'
+  hasStageFlag(rollout.stage, 'rollsBackTraffic')
     ? {
         ...rollout,
         stage: { ...rollout.stage, write: { kind: 'none' }, verifiedAt: null, retryAt: now },
@@ -209,8 +209,6 @@ const clearPollError = (rollout: Rollout): Rollout => {
   return isWritePending ? rollout : { ...rollout, stage: { ...stage, trouble: null, troubleCode: null } };
 };
 
-const STAGES_REAPPLYING_TRAFFIC: readonly StageName[] = ['way-back', 'keep-canary'];
-
 /**
  * Repeats the stage's write if a later poll shows that it is not in effect. A late write or another client may have
  * undone the traffic shift or the route's restore, or the canary may need more pods because stable was scaled up. The
@@ -220,8 +218,8 @@ const repeatWriteIfUndone = (rollout: Rollout, now: Ms): Rollout => {
   const { stage } = rollout;
   const observation = findFreshObservation(rollout);
   if (stage.write.kind === 'none' || observation === null || needsLastResortRollback(rollout)) return rollout;
-  const isHealthy = stage.name === 'way-back' || (observation.canary?.ready ?? 0) > 0;
-  const isUndone = STAGES_REAPPLYING_TRAFFIC.includes(stage.name) && !observation.asWanted && isHealthy;
+  const isHealthy = hasStageFlag(stage, 'rollsBackTraffic') || (observation.canary?.ready ?? 0) > 0;
+  const isUndone = hasStageFlag(stage, 'repeatsUndoneShift') && !observation.asWanted && isHealthy;
   const isRouteUnrestored = stage.name === 'restore-route' && !observation.restored;
   const isCanaryUndersized = (observation.canary?.replicas ?? 0) < getStageCanaryReplicas(rollout);
   if (!isUndone && !isRouteUnrestored && !isCanaryUndersized) return rollout;
@@ -236,9 +234,9 @@ const repeatWriteIfUndone = (rollout: Rollout, now: Ms): Rollout => {
 };
 
 const getStageCanaryReplicas = (rollout: Rollout): number => {
-  const { name } = rollout.stage;
-  const isFull = name === 'capacity' || name === 'keep-capacity';
-  return isFull ? getFullCanaryReplicas(rollout) : name === 'scale' ? getCurrentStepReplicas(rollout) : 0;
+  const { scalesCanaryFor } = getStageFlags(rollout.stage);
+  if (scalesCanaryFor === 'all-traffic') return getFullCanaryReplicas(rollout);
+  return scalesCanaryFor === 'step' ? getCurrentStepReplicas(rollout) : 0;
 };
 
 const recordRollbackSent = (rollout: Rollout, now: Ms): Rollout => ({
@@ -255,7 +253,7 @@ const recordTrafficVerified = (rollout: Rollout, now: Ms): Rollout => {
   const verification = rollout.observation?.verification;
   const rung = verification?.kind === 'reached' ? verification.rung : rollout.traffic.rung;
   // With `route: replicas`, traffic is back on stable when the canary's pods are gone, not when the write was accepted.
-  const isRollbackDone = rollout.stage.name === 'way-back' && !isTrafficSplitByRouter(rollout);
+  const isRollbackDone = hasStageFlag(rollout.stage, 'rollsBackTraffic') && !isTrafficSplitByRouter(rollout);
   const wayBackDoneAt = isRollbackDone ? now : rollout.traffic.wayBackDoneAt;
   return {
     ...rollout,

@@ -1,13 +1,12 @@
 import { withoutRecentReadings } from '../../analysis/comparing.ts';
 import { hasCanaryUsers } from '../../model/cohort.ts';
 import type { Reason } from '../../model/reason.ts';
-import type { OpenPhase, Rollout, StageName, UnanalysedPeriod } from '../../model/rollout.ts';
+import type { OpenPhase, Rollout, UnanalysedPeriod } from '../../model/rollout.ts';
+import { getStageFlags, hasStageFlag } from '../../model/stage-flags.ts';
 import type { Ms } from '../../util/units.ts';
 import { canUndoPromotion } from './commands.ts';
 import { disableKeepingFailedCanary } from './held-canary.ts';
-import { isFailoverStage } from './phases/failover.ts';
 import { isStableDeployedByUser } from './phases/in-place.ts';
-import { isFallbackToCanaryStage, isTrafficReturnStage } from './phases/promoting.ts';
 import { isTrafficSplitByRouter } from './phases/stage-definition.ts';
 import { extendCheckDeadlines } from './phases/workflows.ts';
 import { createStageState, enterPhase, enterStageByName, isTerminalPhase } from './stage.ts';
@@ -48,7 +47,8 @@ export const reopenSavedRollout = (saved: Rollout, stopReason: Reason | null, no
     savedRevision: saved.revision - 1,
     savedAt: now,
   };
-  const isForward = phase !== 'rolling-back' && saved.committedAt === null && saved.stage.name !== 'commit';
+  const isForward =
+    phase !== 'rolling-back' && saved.committedAt === null && !hasStageFlag(saved.stage, 'isPointOfNoReturn');
   if (isForward && stopReason !== null)
     return enterPhase({ ...rollout, reason: stopReason, paused: null }, 'rolling-back', now);
   return isForward ? resumeBeforeCommit(rollout, now) : resumePromotionOrRollback(rollout, stopReason, now);
@@ -64,7 +64,7 @@ const withHaltReason = ({ haltedBy: _earlier, ...saved }: Rollout): Rollout =>
  * applies. A rollout that moves forward again starts without a reason.
  */
 const shouldKeepSavedReason = ({ undoes, stage }: Rollout, phase: OpenPhase): boolean =>
-  phase === 'rolling-back' || undoes || isFallbackToCanaryStage(stage.name);
+  phase === 'rolling-back' || undoes || hasStageFlag(stage, 'isFallbackToCanary');
 
 const findPhaseToResume = ({ phase, reopensAs }: Rollout): OpenPhase | null =>
   isTerminalPhase(phase) ? reopensAs : phase;
@@ -84,18 +84,10 @@ const MAX_IGNORED_GAP_MS: Ms = 20_000;
  * verified first, then the weight, and then the step's clock continues.
  */
 const resumeBeforeCommit = (rollout: Rollout, now: Ms): Rollout => {
-  const resumeStage = rollout.phase === 'preparing' ? undefined : RESUME_FROM_STAGE[rollout.stage.name];
+  const resumeStage = rollout.phase === 'preparing' ? undefined : getStageFlags(rollout.stage).resumesAt;
   if (resumeStage === undefined) return rollout;
   const name = resumeStage === 'scale' && !isTrafficSplitByRouter(rollout) ? 'shift' : resumeStage;
   return { ...rollout, stage: createStageState(name, now) };
-};
-
-const RESUME_FROM_STAGE: Readonly<Partial<Record<StageName, StageName>>> = {
-  'end-cohort': 'scale',
-  shift: 'scale',
-  smoke: 'scale',
-  bake: 'scale',
-  'all-traffic': 'capacity',
 };
 
 /**
@@ -103,12 +95,13 @@ const RESUME_FROM_STAGE: Readonly<Partial<Record<StageName, StageName>>> = {
  * stable runs.
  */
 const isAwaitingUserDeploy = (rollout: Rollout): boolean =>
-  isStableDeployedByUser(rollout) && ['commit', 'read-stable', 'await-stable'].includes(rollout.stage.name);
+  isStableDeployedByUser(rollout) &&
+  (hasStageFlag(rollout.stage, 'isPointOfNoReturn') || hasStageFlag(rollout.stage, 'awaitsUserDeploy'));
 
 const resumePromotionOrRollback = (rollout: Rollout, stopReason: Reason | null, now: Ms): Rollout => {
   if (rollout.phase === 'rolling-back') return rollout;
   // The failover stage runs again, because its saved weight may not have been written yet.
-  if (isFailoverStage(rollout.stage.name)) {
+  if (hasStageFlag(rollout.stage, 'isFailover')) {
     const willReadStable = isStableDeployedByUser(rollout) || rollout.haltedBy !== undefined;
     return { ...rollout, reason: rollout.reason ?? (willReadStable ? stopReason : null) };
   }
@@ -117,12 +110,14 @@ const resumePromotionOrRollback = (rollout: Rollout, stopReason: Reason | null, 
   if (mayUndo || (rollout.committedAt !== null && isAwaitingUserDeploy(rollout)))
     return enterStageByName({ ...rollout, reason: stopReason }, 'read-stable', now);
   // Stable's readiness is checked again before it gets more traffic.
-  if (rollout.committedAt !== null && isTrafficReturnStage(rollout.stage.name))
+  if (rollout.committedAt !== null && hasStageFlag(rollout.stage, 'isTrafficReturn'))
     return enterStageByName(rollout, 'stable-ready', now);
   // No metric failed, so the return of traffic was stopped only by a cancellation or a rejected write, and can be tried
   // again.
-  if (isFallbackToCanaryStage(rollout.stage.name) && rollout.reason !== null && rollout.reason.metric === null)
+  if (hasStageFlag(rollout.stage, 'isFallbackToCanary') && rollout.reason !== null && rollout.reason.metric === null)
     return enterStageByName({ ...rollout, reason: null }, 'stable-ready', now);
   // A run that died during the `commit` stage may already have passed the point of no return.
-  return rollout.stage.name === 'commit' ? { ...rollout, committedAt: rollout.committedAt ?? now } : rollout;
+  return hasStageFlag(rollout.stage, 'isPointOfNoReturn')
+    ? { ...rollout, committedAt: rollout.committedAt ?? now }
+    : rollout;
 };

@@ -9,9 +9,9 @@ import { getFirstFullBucketEnd } from '../../model/buckets.ts';
 import type { MetricState, Rollout } from '../../model/rollout.ts';
 import type { Sample } from '../../model/sample.ts';
 import type { MeasuredSpec, MetricSpec } from '../../model/spec.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../util/units.ts';
 import { getCurrentPlannedStep, getCurrentStepReplicas } from './phases/progressing.ts';
-import { isTrafficReturnStage } from './phases/promoting.ts';
 
 // A query reflects a new weight only once every pod has been scraped under it. By the clock alone, that is certain only
 // after more than one scrape interval. The timestamps of the provider's samples show it as soon as it happens.
@@ -28,7 +28,7 @@ const DISCOVERY_RETRY_MS: Ms = 3_000;
 const getScrapeIntervalMs = ({ plan }: Rollout): Ms => Math.max(1_000, plan.timings.minWindowMs / 4);
 
 const getStepIndexOrReturnStage = ({ stage, step }: Rollout): HoldStep =>
-  isTrafficReturnStage(stage.name) ? 'return' : step;
+  hasStageFlag(stage, 'isTrafficReturn') ? 'return' : step;
 
 /** The timestamps of a pod's two newest samples, newest first. A `query` metric stores them in its `cursors`. */
 type ScrapeTimes = readonly [last: Ms, before: Ms];

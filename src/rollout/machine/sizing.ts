@@ -4,9 +4,9 @@
 import { formatObjectRef } from '../../kube/objects/objects.ts';
 import type { PinnedAutoscaler, Plan, Target } from '../../model/plan.ts';
 import type { Rollout, WriteOutcome } from '../../model/rollout.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
 import { asArray, asCount, asRecord, type UnknownRecord } from '../../util/shape.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
-import { isCleanupStage } from './phases/cleaning.ts';
 
 export const MIN_REPLICAS_PATH = '/spec/minReplicas';
 
@@ -43,7 +43,7 @@ const estimateReplicasForCurrentLoad = ({ plan, observation, traffic }: Rollout,
 };
 
 const canRaiseMinReplicas = ({ phase, stage }: Rollout): boolean =>
-  (phase === 'progressing' || phase === 'promoting') && !isCleanupStage(stage.name);
+  (phase === 'progressing' || phase === 'promoting') && !hasStageFlag(stage, 'isCleanup');
 
 const pinAutoscalerMinimum = (target: Target, replicas: number): PinnedAutoscaler | null => {
   const field = findPinnedMinReplicas(target);

@@ -7,6 +7,7 @@ import {
 } from '../../analysis/metric-state.ts';
 import { isCountingCohortTraffic } from '../../model/cohort.ts';
 import type { Effect, Phase, Rollout, Stage, StageName, StepRecord, TerminalPhase } from '../../model/rollout.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
 import type { Ms } from '../../util/units.ts';
 import { shouldReadDrainCounters } from './drain-counters.ts';
 import { preparingStages } from './phases/preparing.ts';
@@ -33,17 +34,6 @@ export const isTerminalPhase = (phase: Phase): phase is TerminalPhase => STAGES_
 
 export const findStageDefinition = (rollout: Rollout): StageDefinition | null =>
   STAGES_BY_PHASE[rollout.phase].find(({ name }) => name === rollout.stage.name) ?? null;
-
-/** The stages that set a new weight. The counts from the previous weight do not carry over to them. */
-const STAGES_WITH_NEW_WEIGHT: readonly StageName[] = [
-  'end-cohort',
-  'shift',
-  'yield-traffic',
-  'return-some',
-  'return-all',
-  'keep-canary',
-  'way-back',
-];
 
 export const createStageState = (name: StageName, now: Ms, verifiedAt: Ms | null = null): Stage => ({
   name,
@@ -72,15 +62,17 @@ export const markWriteSuperseded = (effect: Effect): Effect =>
  */
 export const enterStage = (rollout: Rollout, definition: StageDefinition, now: Ms): Rollout => {
   const desiredTraffic = definition.desiredTraffic(rollout) ?? rollout.traffic.wanted;
-  const keepsVerified = ['drain', 'smoke', 'bake'].includes(definition.name);
+  const keepsVerified = hasStageFlag(definition, 'keepsVerifiedWeight');
   const runningRecord =
-    definition.name === 'shift' || definition.name === 'bake' ? findRunningStepRecord(rollout) : null;
+    hasStageFlag(definition, 'setsStepWeight') || hasStageFlag(definition, 'holdsStep')
+      ? findRunningStepRecord(rollout)
+      : null;
   const stage = createStageState(definition.name, now, keepsVerified ? (rollout.stage.verifiedAt ?? now) : null);
-  const resetsMetrics = STAGES_WITH_NEW_WEIGHT.includes(definition.name) && runningRecord === null;
+  const resetsMetrics = hasStageFlag(definition, 'resetsStepCounts') && runningRecord === null;
   const updatedRollout: Rollout = {
     ...rollout,
     // A resumed step continues where its clock stopped, and keeps its counts.
-    stage: definition.name === 'bake' ? { ...stage, heldMs: runningRecord?.heldMs ?? 0 } : stage,
+    stage: hasStageFlag(definition, 'holdsStep') ? { ...stage, heldMs: runningRecord?.heldMs ?? 0 } : stage,
     traffic: { ...rollout.traffic, wanted: desiredTraffic },
     metrics: resetsMetrics ? resetMetricsForNewWeight(rollout, now) : rollout.metrics,
     revision: rollout.revision + 1,
@@ -90,7 +82,7 @@ export const enterStage = (rollout: Rollout, definition: StageDefinition, now: M
   };
   if (shouldReadDrainCounters(updatedRollout))
     return { ...updatedRollout, metrics: updatedRollout.metrics.map((metric) => ({ ...metric, nextAt: now })) };
-  return definition.name === 'shift' && runningRecord === null
+  return hasStageFlag(definition, 'setsStepWeight') && runningRecord === null
     ? { ...updatedRollout, steps: [...updatedRollout.steps, createStepRecord(updatedRollout, now)] }
     : updatedRollout;
 };
@@ -143,19 +135,6 @@ export const enterPhase = (rollout: Rollout, phase: Phase, now: Ms): Rollout => 
   return firstStage === undefined ? inPhase : enterStage(inPhase, firstStage, now);
 };
 
-/**
- * The stages that are entered only by name. They handle failures, and promotions that the user's deploy step finishes.
- */
-const OUT_OF_SEQUENCE_STAGES: readonly StageName[] = [
-  'keep-canary',
-  'keep-capacity',
-  'read-stable',
-  'await-stable',
-  'without-canary',
-  'without-stable',
-  'revert-stable',
-];
-
 /** Returns the next stage of the current phase that applies, or null if there is none. */
 export const findNextStageDefinition = (rollout: Rollout): StageDefinition | null => {
   const definitions = STAGES_BY_PHASE[rollout.phase];
@@ -163,7 +142,7 @@ export const findNextStageDefinition = (rollout: Rollout): StageDefinition | nul
   return (
     definitions
       .slice(index + 1)
-      .find((definition) => !OUT_OF_SEQUENCE_STAGES.includes(definition.name) && definition.applies(rollout)) ?? null
+      .find((definition) => !hasStageFlag(definition, 'isOutOfSequence') && definition.applies(rollout)) ?? null
   );
 };
 

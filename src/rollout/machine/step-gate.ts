@@ -4,6 +4,7 @@ import type { PlannedStep } from '../../model/plan.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { MetricState, Rollout, Wait } from '../../model/rollout.ts';
 import type { MetricSpec } from '../../model/spec.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
 import { formatCount, formatDuration, formatWeight } from '../../util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../util/units.ts';
 import {
@@ -103,7 +104,7 @@ const wasSampledAtCurrentWeight = ({ stage }: Rollout, { sampledAt }: MetricStat
  * its own step, and not with the next one.
  */
 export const lacksEndOfStepSample = (rollout: Rollout, { sampledAt, noDataSince }: MetricState): boolean =>
-  rollout.stage.name === 'bake' &&
+  hasStageFlag(rollout.stage, 'holdsStep') &&
   isStepIntervalOver(rollout) &&
   noDataSince === null &&
   (sampledAt ?? 0) < rollout.stage.countedUntil;
@@ -138,7 +139,7 @@ export const wasCanaryAnalysed = (rollout: Rollout): boolean => {
   const { step, stage, plan } = rollout;
   if (step > plan.steps.findIndex(({ weight }) => weight > 0)) return true;
   if (isZeroWeightStep(rollout) || describeFirstLoadAnalysisWait(rollout) !== null) return false;
-  if (stage.name !== 'bake' || hasSuspectMetric(rollout)) return false;
+  if (!hasStageFlag(stage, 'holdsStep') || hasSuspectMetric(rollout)) return false;
   if (
     listDecidingMetrics(rollout).some(
       ([spec, state]) => spec.onNoData !== 'ignore' && !hasDataForCurrentWeight(rollout, spec, state),
@@ -188,7 +189,7 @@ export const findMetricFailure = (rollout: Rollout, now: Ms): Reason | null => {
       return { code, metric: spec.name, text: `${spec.name}: ${explanation}`, ...(cause && { cause }) };
     }
   }
-  if (rollout.phase !== 'progressing' || rollout.stage.name !== 'bake') return null;
+  if (rollout.phase !== 'progressing' || !hasStageFlag(rollout.stage, 'holdsStep')) return null;
   return (
     checkCanaryIdleAfterSwitch(rollout) ??
     checkNoDataTimeout(rollout, now) ??

@@ -1,5 +1,6 @@
 import { getVersionUnderTest } from '../../analysis/metric-state.ts';
 import type { MetricState, Rollout, StepMetric, StepRecord } from '../../model/rollout.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
 import type { VerificationLevel } from '../../model/traffic.ts';
 import type { Ms, VersionRole } from '../../util/units.ts';
 import { computeObservedShare } from './step-gate.ts';
@@ -13,7 +14,7 @@ export const updateStepRecord = (rollout: Rollout, now: Ms, verdict: StepRecord[
   const updatedRecord: StepRecord = {
     ...record,
     verifiedAt: record.verifiedAt ?? rollout.stage.verifiedAt,
-    heldMs: rollout.stage.name === 'bake' ? rollout.stage.heldMs : record.heldMs,
+    heldMs: hasStageFlag(rollout.stage, 'holdsStep') ? rollout.stage.heldMs : record.heldMs,
     verification: share !== null && record.verifiedAt !== null ? 'V3' : getStepVerificationLevel(rollout, record),
     observedShare: share?.share ?? null,
     verdict,

@@ -3,6 +3,7 @@
 import { isSameDigestType, isSameImageId } from '../../kube/objects/image-id.ts';
 import type { ImageDigests, Observation, VersionStatus } from '../../model/observation.ts';
 import type { Rollout } from '../../model/rollout.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
 
 /** Returns the platforms on which an image ran. The list is empty if they are unknown. */
 const listImagePlatforms = ({ platforms = [] }: ImageDigests, id: string): readonly string[] =>
@@ -137,7 +138,7 @@ const INCOMPARABLE_REASON_TEXT: Readonly<Record<IncomparableReason, string>> = {
  */
 export const withUncomparedDigestWarnings = (rollout: Rollout): Rollout => {
   const { stage, observation, warnings } = rollout;
-  if (stage.name !== 'stable-ready' || observation === null) return rollout;
+  if (!hasStageFlag(stage, 'awaitsUpdatedStable') || observation === null) return rollout;
   const images = listUnanalysedImages(observation.stable, observation, rollout.analysed);
   const texts = (['platform', 'kind'] as const).flatMap((why) => {
     const matchingImages = images.filter(({ incomparableReason }) => incomparableReason === why);

@@ -1,12 +1,11 @@
 import type { Reason } from '../../model/reason.ts';
 import type { Effect, Observation, Rollout, TerminalPhase } from '../../model/rollout.ts';
 import { findReadyStableRequirement } from '../../model/serving.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
 import type { Ms } from '../../util/units.ts';
 import { isApplicationReleaseIncomplete, isHelmUpgradeInProgress } from './phases/application.ts';
-import { isCleanupStage } from './phases/cleaning.ts';
-import { type Failover, formatFailoverWarning, isFailoverStage } from './phases/failover.ts';
+import { type Failover, formatFailoverWarning } from './phases/failover.ts';
 import { isCanaryDownAndStableUp, isStableUpdatedInPlace, isUpdatedStableAtFault } from './phases/in-place.ts';
-import { isFallbackToCanaryStage, isTrafficReturnStage } from './phases/promoting.ts';
 import { enterPhase, enterStageByName, isTerminalPhase } from './stage.ts';
 import { updateStepRecord } from './steps.ts';
 
@@ -95,7 +94,7 @@ export const haltRollout = (rollout: Rollout, reason: Reason, now: Ms): Rollout 
   if (
     phase === 'promoting' &&
     canFallBackToCanary &&
-    (isTrafficReturnStage(stage.name) || hasInPlaceUpdateBrokenStable(haltingRollout))
+    (hasStageFlag(stage, 'isTrafficReturn') || hasInPlaceUpdateBrokenStable(haltingRollout))
   )
     return enterStageByName(dropCancellableEffects(haltingRollout), 'keep-canary', now);
   return enterTerminalPhase(haltingRollout, 'halted', haltingRollout.reason, now);
@@ -107,7 +106,7 @@ export const haltRollout = (rollout: Rollout, reason: Reason, now: Ms): Rollout 
  */
 const hasInPlaceUpdateBrokenStable = (rollout: Rollout): boolean =>
   isStableUpdatedInPlace(rollout.plan) &&
-  rollout.stage.name === 'stable-ready' &&
+  hasStageFlag(rollout.stage, 'awaitsUpdatedStable') &&
   isUpdatedStableAtFault(rollout, rollout.reason);
 
 /** Appends a later failure to the text of the original reason, which keeps its code. */
@@ -122,10 +121,10 @@ const appendFollowUpFailure = (originalReason: Reason | null, laterFailure: Reas
  */
 const shouldIgnoreCancellation = (rollout: Rollout): boolean => {
   const { phase, stage } = rollout;
-  if (phase === 'rolling-back' || isFallbackToCanaryStage(stage.name) || rollout.undoes) return true;
+  if (phase === 'rolling-back' || hasStageFlag(stage, 'isFallbackToCanary') || rollout.undoes) return true;
   if (phase !== 'promoting' || rollout.committedAt === null) return false;
-  if (isFailoverStage(stage.name) || isHelmUpgradeInProgress(rollout)) return true;
-  return isTrafficReturnStage(stage.name) ? isCanaryDownAndStableUp(rollout) : isCleanupStage(stage.name);
+  if (hasStageFlag(stage, 'isFailover') || isHelmUpgradeInProgress(rollout)) return true;
+  return hasStageFlag(stage, 'isTrafficReturn') ? isCanaryDownAndStableUp(rollout) : hasStageFlag(stage, 'isCleanup');
 };
 
 /**

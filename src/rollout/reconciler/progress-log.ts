@@ -1,5 +1,6 @@
 import type { JournalEntry } from '../../model/journal.ts';
 import type { Rollout, RolloutEvent } from '../../model/rollout.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
 import type { Ms } from '../../util/units.ts';
 import { buildEventLogEntries, buildHeartbeatEntry } from '../machine/describe.ts';
 import { isAwaitingEndOfStepData } from '../machine/step-gate.ts';
@@ -39,7 +40,8 @@ export const createProgressLogger = (
       // The reply to a command is never suppressed as a repeat.
       writeLogEntry(event.kind !== 'commanded' && isRepeatedWarning(entry) ? { ...entry, level: 'debug' } : entry);
     }
-    const isStepEnding = after.stage.name === 'bake' && isAwaitingEndOfStepData(after) && after.waits.length === 0;
+    const isStepEnding =
+      hasStageFlag(after.stage, 'holdsStep') && isAwaitingEndOfStepData(after) && after.waits.length === 0;
     if (event.now - lastShown.at >= HEARTBEAT_INTERVAL_MS + (isStepEnding ? STEP_END_GRACE_MS : 0))
       writeLogEntry(buildHeartbeatEntry(after, event.now));
   };

@@ -3,6 +3,7 @@
 import type { RequestedCheck } from '../../model/checks.ts';
 import type { RunOutcome } from '../../model/outcome.ts';
 import type { Rollout, RolloutEvent } from '../../model/rollout.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
 import type { PodNote } from '../../ports/reporter.ts';
 import type { StateStore } from '../../ports/state-store.ts';
 import { getFailedCanaryExpiry } from '../machine/held-canary.ts';
@@ -78,7 +79,7 @@ const buildMilestoneKey = ({ phase, step, stage, asked, paused, approval, workfl
   JSON.stringify([
     phase,
     step,
-    stage.name === 'bake',
+    hasStageFlag(stage, 'holdsStep'),
     asked.length,
     paused?.since,
     approval,

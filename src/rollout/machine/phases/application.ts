@@ -5,6 +5,7 @@ import type { ApplicationStep } from '../../../model/application.ts';
 import type { Plan } from '../../../model/plan.ts';
 import type { Rollout, StageName, WriteIntent } from '../../../model/rollout.ts';
 import { isRouteOwnedByHelm } from '../../../model/serving.ts';
+import { hasStageFlag } from '../../../model/stage-flags.ts';
 import type { Ms } from '../../../util/units.ts';
 import {
   buildDesiredTraffic,
@@ -100,15 +101,14 @@ export const helmHandoverStages: readonly StageDefinition[] = [
   }),
 ];
 
-export const isHelmHandoverStage = (name: StageName): boolean =>
-  helmHandoverStages.some((definition) => definition.name === name);
+export const isHelmHandoverStage = (name: StageName): boolean => hasStageFlag({ name }, 'isHelmHandover');
 
 /**
  * True during the Helm upgrade and the stages that prepare it. They are not interrupted, because that would leave the
  * Helm release pending or failed.
  */
 export const isHelmUpgradeInProgress = ({ plan, stage }: Rollout): boolean =>
-  plan.target.application?.helm !== undefined && (stage.name === 'update-stable' || isHelmHandoverStage(stage.name));
+  plan.target.application?.helm !== undefined && hasStageFlag(stage, 'isPartOfHelmUpgrade');
 
 /**
  * True if stable has the new version and all traffic, but the rest of the release failed. Such a rollout cannot be

@@ -1,4 +1,4 @@
-import type { Rollout, StageName, WorkloadStage } from '../../../model/rollout.ts';
+import type { Rollout, WorkloadStage } from '../../../model/rollout.ts';
 import { getWorkloadKind } from '../../../model/workload-kind.ts';
 import { cleanUpApplicationStage, finishApplicationStage } from './application.ts';
 import {
@@ -89,7 +89,3 @@ export const cleanupStages: readonly StageDefinition[] = [
   cleanUpApplicationStage,
   defineStage('unclaim', 'promote-failed', { intent: () => ({ kind: 'unclaim' }), onFailure: 'go-on' }),
 ];
-
-/** True for the stages that run once all traffic is in its final place, and that only remove what the rollout added. */
-export const isCleanupStage = (name: StageName): boolean =>
-  name === 'drain' || cleanupStages.some((definition) => definition.name === name);

@@ -1,8 +1,9 @@
 // Failover past the point of no return: if one version has traffic but no pods, and the other has pods, all traffic
 // moves to the other.
 
-import type { Rollout, StageName, VersionStatus } from '../../../model/rollout.ts';
+import type { Rollout, VersionStatus } from '../../../model/rollout.ts';
 import { countServingPods, findReadyStableRequirement } from '../../../model/serving.ts';
+import { hasStageFlag } from '../../../model/stage-flags.ts';
 import { ALL_TRAFFIC } from '../../../util/units.ts';
 import { isStableUpdatedInPlace } from './in-place.ts';
 import {
@@ -33,24 +34,16 @@ export const findNeededFailover = (rollout: Rollout, versions: VersionStatuses):
   return weight < ALL_TRAFFIC && stablePods === 0 && canaryPods > 0 ? 'without-stable' : null;
 };
 
-/** The stages that wait for stable, which can take minutes. The other stages check their own traffic. */
-const STAGES_AWAITING_STABLE: readonly StageName[] = ['read-stable', 'await-stable', 'stable-ready', 'revert-stable'];
-
 export const findFailoverDuringStableWait = (rollout: Rollout): Failover | null => {
   const { observation, stage, plan } = rollout;
   const failover =
-    observation !== null && STAGES_AWAITING_STABLE.includes(stage.name)
-      ? findNeededFailover(rollout, observation)
-      : null;
+    observation !== null && hasStageFlag(stage, 'mayFailOver') ? findNeededFailover(rollout, observation) : null;
   // If an in-place update leaves stable without pods, that is handled as a failure instead: the canary is scaled up,
   // and the rollout halts.
-  return failover === 'without-stable' && stage.name === 'stable-ready' && isStableUpdatedInPlace(plan)
+  return failover === 'without-stable' && hasStageFlag(stage, 'awaitsUpdatedStable') && isStableUpdatedInPlace(plan)
     ? null
     : failover;
 };
-
-export const isFailoverStage = (name: StageName): name is Failover =>
-  name === 'without-canary' || name === 'without-stable';
 
 export const formatFailoverWarning = (
   { plan }: Rollout,

@@ -2,6 +2,7 @@ import type { Plan } from '../../../model/plan.ts';
 import type { Reason } from '../../../model/reason.ts';
 import type { Rollout, VersionStatus } from '../../../model/rollout.ts';
 import { countServingPods } from '../../../model/serving.ts';
+import { hasStageFlag } from '../../../model/stage-flags.ts';
 import { ALL_TRAFFIC, type BasisPoints } from '../../../util/units.ts';
 import { getReplicasForFullLoad } from '../sizing.ts';
 
@@ -14,7 +15,7 @@ export const isStableUpdatedInPlace = ({ abilities, promoteAt }: Plan): boolean 
  * its last share), and the user updates stable.
  */
 export const shouldPauseAtPromotion = ({ plan, untilReached, stage }: Rollout): boolean =>
-  plan.conduct.until?.kind === 'promotion' && !untilReached && stage.name === 'commit';
+  plan.conduct.until?.kind === 'promotion' && !untilReached && hasStageFlag(stage, 'isPointOfNoReturn');
 
 /** True if the job ended at `until: promotion`, and no `promote` command has made the action update stable since. */
 export const isStableDeployedByUser = ({ plan, untilReached, skipsSteps }: Rollout): boolean =>

@@ -6,6 +6,7 @@ import { formatLoadMetricName, formatLoadRequest, LOAD_ROUND_MS, type LoadRound 
 import type { Plan, PlannedStep } from '../../../model/plan.ts';
 import type { Reason } from '../../../model/reason.ts';
 import type { Rollout } from '../../../model/rollout.ts';
+import { hasStageFlag } from '../../../model/stage-flags.ts';
 import { formatDuration } from '../../../util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../util/units.ts';
 import { defineStage, type StageDefinition } from './stage-definition.ts';
@@ -110,7 +111,8 @@ export const checkLoadFailure = (rollout: Rollout, now: Ms): Reason | null => {
     const metric = formatLoadMetricName(load.failure.signal);
     return { code: 'metric-failed', metric, text: `${metric}: ${load.failure.explanation}` };
   }
-  const isDue = stage.name === 'load' || (stage.name === 'bake' && stage.heldMs >= (plan.steps[step]?.intervalMs ?? 0));
+  const isDue =
+    stage.name === 'load' || (hasStageFlag(stage, 'holdsStep') && stage.heldMs >= (plan.steps[step]?.intervalMs ?? 0));
   if (!isDue) return null;
   const since =
     describeFirstLoadAnalysisWait(rollout) === null

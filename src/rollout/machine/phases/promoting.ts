@@ -3,6 +3,7 @@ import { computeMinStepDuration } from '../../../analysis/query-windows.ts';
 import type { Plan } from '../../../model/plan.ts';
 import type { Rollout, StageName, WorkloadStage } from '../../../model/rollout.ts';
 import { isRouteOwnedByHelm, isStableUpdatedUnderTraffic } from '../../../model/serving.ts';
+import { hasStageFlag } from '../../../model/stage-flags.ts';
 import type { Traffic } from '../../../model/traffic.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../util/units.ts';
 import { describeDrainWait } from '../drain.ts';
@@ -122,9 +123,6 @@ const wasRouteResetByDeploy = ({ plan, observation }: Rollout): boolean =>
 /** True if stable got all traffic back before Helm ran. */
 const wasTrafficReturnedForHelm = ({ plan, traffic }: Rollout): boolean =>
   isRouteOwnedByHelm(plan) && traffic.wanted.canary === 0;
-
-/** True for the stages in which traffic shifts back to the updated stable. */
-export const isTrafficReturnStage = (name: StageName): boolean => name === 'return-some' || name === 'return-all';
 
 /**
  * The stages of a promotion: the canary takes all traffic, stable is updated, and the traffic returns. From `commit` on
@@ -251,5 +249,4 @@ export const fallbackToCanaryStages: readonly StageDefinition[] = [
   }),
 ];
 
-export const isFallbackToCanaryStage = (name: StageName): boolean =>
-  fallbackToCanaryStages.some((definition) => definition.name === name);
+export const isFallbackToCanaryStage = (name: StageName): boolean => hasStageFlag({ name }, 'isFallbackToCanary');

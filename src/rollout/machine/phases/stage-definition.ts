@@ -2,6 +2,7 @@ import { hasMatchCohort } from '../../../model/cohort.ts';
 import type { Plan } from '../../../model/plan.ts';
 import type { ReasonCode } from '../../../model/reason.ts';
 import type { Rollout, StageName, WorkloadStage, WriteIntent } from '../../../model/rollout.ts';
+import { hasStageFlag } from '../../../model/stage-flags.ts';
 import { isSameTraffic, type Traffic, toWeightOnlyTraffic } from '../../../model/traffic.ts';
 import { getWorkloadKind } from '../../../model/workload-kind.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../../util/units.ts';
@@ -106,7 +107,7 @@ export const describeRouterStatusWait = (rollout: Rollout): string | null => {
  * endpoints keeps serving its open connections until it exits.
  */
 export const countLingeringCanaryPods = (rollout: Rollout): number =>
-  rollout.stage.name === 'way-back' && !isTrafficSplitByRouter(rollout)
+  hasStageFlag(rollout.stage, 'rollsBackTraffic') && !isTrafficSplitByRouter(rollout)
     ? (findFreshObservation(rollout)?.canaryPods ?? 0)
     : 0;
 

@@ -7,6 +7,7 @@ import {
 } from '../../../model/checks.ts';
 import type { Reason } from '../../../model/reason.ts';
 import type { Effect, Rollout } from '../../../model/rollout.ts';
+import { hasStageFlag } from '../../../model/stage-flags.ts';
 import { formatDuration } from '../../../util/format.ts';
 import type { Ms } from '../../../util/units.ts';
 import { isZeroWeightStep } from '../step-gate.ts';
@@ -54,8 +55,8 @@ export const workflowsStage: StageDefinition = defineStage('workflows', 'check-f
 
 // --- requests to GitHub or the cluster ----------------------------------------
 
-const canStartChecks = ({ stage: { name }, checks, paused }: Rollout): boolean =>
-  name === 'workflows' || (name === 'bake' && !(checks && paused !== null));
+const canStartChecks = ({ stage, checks, paused }: Rollout): boolean =>
+  stage.name === 'workflows' || (hasStageFlag(stage, 'holdsStep') && !(checks && paused !== null));
 
 /** Adds the workflow and Job checks that must start now to the state, as requested. */
 export const withDueChecksRequested = (rollout: Rollout, now: Ms): Rollout => {

@@ -1,0 +1,447 @@
+// The properties of every stage. Code outside a stage's own handlers reads this table instead of comparing stage names.
+// The flags are looked up by the stage's name, and are never saved.
+import type { Stage, StageName } from './rollout.ts';
+
+/** The flags that have no safe default, so that every stage must state them. */
+interface RequiredStageFlags {
+  /**
+   * Whether the metrics are queried during the stage. Only with `analysed` can their verdicts, or pod restarts, fail
+   * the rollout.
+   */
+  readonly metrics: 'off' | 'queried' | 'analysed';
+  /**
+   * True if the rollout fails when the canary has users but no ready pods or endpoints. With `route: replicas`, that
+   * applies only while a step is held.
+   */
+  readonly needsReadyCanary: boolean;
+  /** True if every poll of the cluster during the stage also reads the pods. */
+  readonly readsPods: boolean;
+}
+
+/** The flags that only some stages set. A boolean flag that a stage leaves out is false. */
+interface OptionalStageFlags {
+  // The part that the stage plays in the rollout.
+
+  /**
+   * True if the stage starts a step by setting its weight. With `route: replicas`, that also starts the canary's pods.
+   */
+  readonly setsStepWeight?: true;
+  /**
+   * True if the stage holds a step's verified weight for the step's interval. The step's clock runs only in such a
+   * stage.
+   */
+  readonly holdsStep?: true;
+  /**
+   * True if the stage comes between the last step and the point of no return, so that requests are still counted from
+   * the start of that step.
+   */
+  readonly followsLastStep?: true;
+  /**
+   * True if the stage's write removes the rollback tokens. `Rollout.committedAt` shows whether that point has been
+   * passed.
+   */
+  readonly isPointOfNoReturn?: true;
+  /** True if the stage restores the traffic, the route or the autoscaler, because Helm is about to overwrite it. */
+  readonly isHelmHandover?: true;
+  /** True if the stage runs or prepares the upgrade of a Helm release. A cancellation does not interrupt it. */
+  readonly isPartOfHelmUpgrade?: true;
+  /**
+   * True if the stage waits to see which version stable runs, because the user's deploy step may update it. A halted
+   * promotion is also reopened at such a stage.
+   */
+  readonly awaitsUserDeploy?: true;
+  /** True if the stage waits for stable to finish its rolling update to the new version. */
+  readonly awaitsUpdatedStable?: true;
+  /** True if the stage shifts traffic back to stable after stable was updated or reverted. */
+  readonly isTrafficReturn?: true;
+  /**
+   * True if the stage is the first to shift traffic to the updated stable. Metrics may then still include the old
+   * version's pods.
+   */
+  readonly isFirstTrafficReturn?: true;
+  /** True if the stage moves all traffic to one version, because the other has no ready pods. */
+  readonly isFailover?: true;
+  /** True if the stage moves traffic back to the canary after a failed promotion, before the rollout halts. */
+  readonly isFallbackToCanary?: true;
+  /** True if the stage sends the rollback patch, which returns all traffic to stable. */
+  readonly rollsBackTraffic?: true;
+  /** True if the stage runs once all traffic is in its final place. A promotion cannot be undone from then on. */
+  readonly isCleanup?: true;
+
+  // Entering and leaving the stage.
+
+  /** True if the stage is entered only by name, and never because the previous stage of its phase has ended. */
+  readonly isOutOfSequence?: true;
+  /** True if the stage keeps the previous stage's weight, together with the time at which that weight was verified. */
+  readonly keepsVerifiedWeight?: true;
+  /** True if the metrics' counts from the previous weight do not carry over to the stage. */
+  readonly resetsStepCounts?: true;
+  /** True if the stage runs after a step has ended, and must not end while a metric is suspicious. */
+  readonly blocksOnSuspectMetric?: true;
+  /**
+   * When a pause keeps the stage from ending: `always`, only if the step's weight has not been set yet
+   * (`before-new-step`), or only if the canary does not have all traffic yet (`below-all-traffic`). If unset, a pause
+   * does not stop the stage.
+   */
+  readonly stopsIfPaused?: 'always' | 'before-new-step' | 'below-all-traffic';
+  /**
+   * The earlier stage at which a rollout resumes if it was saved in this stage, between its first step and the point of
+   * no return. If unset, this stage restarts.
+   */
+  readonly resumesAt?: StageName;
+  /** True if a failover may interrupt the stage. Such a stage waits for stable, which can take minutes. */
+  readonly mayFailOver?: true;
+  /** True if the canary starts to drain when the stage ends. */
+  readonly precedesDrain?: true;
+
+  // The state of the cluster that the stage expects.
+
+  /** True if stable's autoscaler may still scale stable down during the stage, which is then not a failure. */
+  readonly precedesAutoscalerPin?: true;
+  /**
+   * True if the rollout fails when the canary is deleted or gets another image during this stage of the `preparing`
+   * phase. The later phases check that in every stage, up to the point of no return.
+   */
+  readonly checksCanaryWhilePreparing?: true;
+  /** True if the rollout fails when a poll shows that the route does not have the desired traffic split. */
+  readonly needsUnchangedRoute?: true;
+  /** True if the route is restored again when a poll shows that the canary's backend has reappeared in it. */
+  readonly needsRestoredRoute?: true;
+  /** True if the stage sends its traffic split again when a poll shows that the route does not have it. */
+  readonly repeatsUndoneShift?: true;
+  /**
+   * The traffic for which the stage scales the canary. The write is repeated if a poll shows too few replicas for it.
+   * If unset, the write is not repeated for that reason.
+   */
+  readonly scalesCanaryFor?: 'step' | 'all-traffic';
+  /** True if the stage's write must wait for the response to a write that raises the autoscaler's `minReplicas`. */
+  readonly awaitsAutoscalerResize?: true;
+
+  // Polls and metric queries.
+
+  /**
+   * True if the weight stays the same for long enough to measure `query` metrics, whose window must not span two
+   * weights.
+   */
+  readonly hasConstantWeight?: true;
+  /**
+   * True if the stage ends as soon as a scrape brings the data that it waits for. Counters are then queried more often.
+   */
+  readonly awaitsScrape?: true;
+  /**
+   * True if the stage polls every 100 ms in its first second to confirm a weight. Most routers apply one within a tenth
+   * of a second, and a release sets many.
+   */
+  readonly pollsQuicklyAtStart?: true;
+  /** True if the stage polls only as often as the budget of API requests allows, because no poll can end it sooner. */
+  readonly pollsSlowly?: true;
+  /** True if every poll reads the pods with `route: replicas`, where the stage shifts traffic by scaling the canary. */
+  readonly readsPodsIfSplitByPods?: true;
+
+  // The log and the reports.
+
+  /**
+   * True if the stage is logged only at `debug` level, because it is bookkeeping or its result is logged a moment
+   * later. A slow one still appears in the heartbeat.
+   */
+  readonly isRoutine?: true;
+  /** True if the metrics describe the current weight, so that the heartbeat includes them. */
+  readonly logsMetricsInHeartbeat?: true;
+  /** True if the outcome is already decided, so that a suspicious metric is not logged. */
+  readonly hidesSuspectMetrics?: true;
+  /** True if the stage waits for canary pods, and the log and the reports show why they fail to start. */
+  readonly reportsCanaryStartErrors?: true;
+  /** True if the headline of a report describes the stage as "updating stable". */
+  readonly isReportedAsStableUpdate?: true;
+}
+
+type StageFlags = RequiredStageFlags & OptionalStageFlags;
+
+/** The name of a stage flag that is true or false. */
+type BooleanStageFlag = {
+  [Flag in keyof StageFlags]-?: NonNullable<StageFlags[Flag]> extends boolean ? Flag : never;
+}[keyof StageFlags];
+
+const STAGE_FLAGS: Readonly<Record<StageName, StageFlags>> = {
+  // Stages of the `preparing` phase.
+  claim: { metrics: 'off', needsReadyCanary: false, readsPods: false, precedesAutoscalerPin: true, isRoutine: true },
+  'prepare-application': { metrics: 'off', needsReadyCanary: false, readsPods: false },
+  'hold-autoscaler': { metrics: 'off', needsReadyCanary: false, readsPods: false, precedesAutoscalerPin: true },
+  'canary-service': { metrics: 'off', needsReadyCanary: false, readsPods: false, isRoutine: true },
+  companions: { metrics: 'off', needsReadyCanary: false, readsPods: false },
+  'scraped-services': { metrics: 'off', needsReadyCanary: false, readsPods: false },
+  pin: { metrics: 'off', needsReadyCanary: false, readsPods: false },
+  preview: { metrics: 'off', needsReadyCanary: false, readsPods: false },
+  canary: { metrics: 'off', needsReadyCanary: false, readsPods: true, reportsCanaryStartErrors: true },
+  smoke: {
+    metrics: 'queried',
+    needsReadyCanary: true,
+    readsPods: false,
+    keepsVerifiedWeight: true,
+    resumesAt: 'scale',
+  },
+  'preview-ready': { metrics: 'off', needsReadyCanary: false, readsPods: false },
+  'open-preview': { metrics: 'off', needsReadyCanary: false, readsPods: false },
+  watchdog: { metrics: 'off', needsReadyCanary: false, readsPods: false },
+  'route-entry': { metrics: 'off', needsReadyCanary: false, readsPods: false, pollsQuicklyAtStart: true },
+  settle: {
+    metrics: 'off',
+    needsReadyCanary: false,
+    readsPods: false,
+    checksCanaryWhilePreparing: true,
+    needsUnchangedRoute: true,
+    isRoutine: true,
+  },
+  load: {
+    metrics: 'off',
+    needsReadyCanary: false,
+    readsPods: false,
+    checksCanaryWhilePreparing: true,
+    pollsSlowly: true,
+  },
+  workflows: { metrics: 'off', needsReadyCanary: false, readsPods: false, checksCanaryWhilePreparing: true },
+
+  // Stages of the `progressing` phase.
+  scale: {
+    metrics: 'analysed',
+    needsReadyCanary: true,
+    readsPods: true,
+    blocksOnSuspectMetric: true,
+    stopsIfPaused: 'before-new-step',
+    scalesCanaryFor: 'step',
+    reportsCanaryStartErrors: true,
+  },
+  'end-cohort': {
+    metrics: 'analysed',
+    needsReadyCanary: false,
+    readsPods: false,
+    resetsStepCounts: true,
+    stopsIfPaused: 'before-new-step',
+    resumesAt: 'scale',
+    awaitsScrape: true,
+  },
+  shift: {
+    metrics: 'analysed',
+    needsReadyCanary: true,
+    readsPods: false,
+    setsStepWeight: true,
+    resetsStepCounts: true,
+    resumesAt: 'scale',
+    pollsQuicklyAtStart: true,
+    readsPodsIfSplitByPods: true,
+  },
+  bake: {
+    metrics: 'analysed',
+    needsReadyCanary: true,
+    readsPods: false,
+    holdsStep: true,
+    keepsVerifiedWeight: true,
+    stopsIfPaused: 'always',
+    resumesAt: 'scale',
+    needsUnchangedRoute: true,
+    hasConstantWeight: true,
+    pollsSlowly: true,
+    logsMetricsInHeartbeat: true,
+  },
+
+  // Stages of the `promoting` phase.
+  capacity: {
+    metrics: 'analysed',
+    needsReadyCanary: true,
+    readsPods: true,
+    followsLastStep: true,
+    blocksOnSuspectMetric: true,
+    stopsIfPaused: 'below-all-traffic',
+    scalesCanaryFor: 'all-traffic',
+    reportsCanaryStartErrors: true,
+  },
+  'all-traffic': {
+    metrics: 'analysed',
+    needsReadyCanary: true,
+    readsPods: false,
+    followsLastStep: true,
+    blocksOnSuspectMetric: true,
+    stopsIfPaused: 'always',
+    resumesAt: 'capacity',
+    pollsQuicklyAtStart: true,
+    logsMetricsInHeartbeat: true,
+  },
+  commit: { metrics: 'off', needsReadyCanary: false, readsPods: false, isPointOfNoReturn: true },
+  'yield-traffic': {
+    metrics: 'off',
+    needsReadyCanary: false,
+    readsPods: false,
+    isHelmHandover: true,
+    isPartOfHelmUpgrade: true,
+    resetsStepCounts: true,
+  },
+  'yield-route': {
+    metrics: 'off',
+    needsReadyCanary: false,
+    readsPods: false,
+    isHelmHandover: true,
+    isPartOfHelmUpgrade: true,
+  },
+  'yield-autoscaler': {
+    metrics: 'off',
+    needsReadyCanary: false,
+    readsPods: false,
+    isHelmHandover: true,
+    isPartOfHelmUpgrade: true,
+  },
+  'read-stable': {
+    metrics: 'queried',
+    needsReadyCanary: false,
+    readsPods: true,
+    awaitsUserDeploy: true,
+    isOutOfSequence: true,
+    mayFailOver: true,
+  },
+  'await-stable': {
+    metrics: 'queried',
+    needsReadyCanary: false,
+    readsPods: true,
+    awaitsUserDeploy: true,
+    isOutOfSequence: true,
+    mayFailOver: true,
+  },
+  'update-stable': {
+    metrics: 'off',
+    needsReadyCanary: false,
+    readsPods: false,
+    isPartOfHelmUpgrade: true,
+    isReportedAsStableUpdate: true,
+  },
+  'without-canary': {
+    metrics: 'off',
+    needsReadyCanary: false,
+    readsPods: false,
+    isFailover: true,
+    isOutOfSequence: true,
+    isReportedAsStableUpdate: true,
+  },
+  'without-stable': {
+    metrics: 'off',
+    needsReadyCanary: false,
+    readsPods: false,
+    isFailover: true,
+    isOutOfSequence: true,
+  },
+  'stable-ready': {
+    metrics: 'off',
+    needsReadyCanary: false,
+    readsPods: true,
+    awaitsUpdatedStable: true,
+    mayFailOver: true,
+    hidesSuspectMetrics: true,
+    isReportedAsStableUpdate: true,
+  },
+  'revert-stable': {
+    metrics: 'off',
+    needsReadyCanary: false,
+    readsPods: true,
+    isOutOfSequence: true,
+    mayFailOver: true,
+  },
+  'return-some': {
+    metrics: 'analysed',
+    needsReadyCanary: false,
+    readsPods: false,
+    isTrafficReturn: true,
+    isFirstTrafficReturn: true,
+    resetsStepCounts: true,
+    hasConstantWeight: true,
+    awaitsScrape: true,
+    pollsQuicklyAtStart: true,
+    logsMetricsInHeartbeat: true,
+  },
+  'return-all': {
+    metrics: 'analysed',
+    needsReadyCanary: false,
+    readsPods: false,
+    isTrafficReturn: true,
+    resetsStepCounts: true,
+    precedesDrain: true,
+    hasConstantWeight: true,
+    awaitsScrape: true,
+    pollsQuicklyAtStart: true,
+    logsMetricsInHeartbeat: true,
+  },
+  'keep-canary': {
+    metrics: 'off',
+    needsReadyCanary: false,
+    readsPods: false,
+    isFallbackToCanary: true,
+    isOutOfSequence: true,
+    resetsStepCounts: true,
+    repeatsUndoneShift: true,
+  },
+  'keep-capacity': {
+    metrics: 'off',
+    needsReadyCanary: false,
+    readsPods: true,
+    isFallbackToCanary: true,
+    isOutOfSequence: true,
+    scalesCanaryFor: 'all-traffic',
+  },
+
+  // Stages of the `rolling-back` phase.
+  'way-back': {
+    metrics: 'queried',
+    needsReadyCanary: false,
+    readsPods: false,
+    rollsBackTraffic: true,
+    resetsStepCounts: true,
+    precedesDrain: true,
+    repeatsUndoneShift: true,
+    readsPodsIfSplitByPods: true,
+    hidesSuspectMetrics: true,
+  },
+  withdraw: { metrics: 'off', needsReadyCanary: false, readsPods: false },
+  'hold-canary': { metrics: 'off', needsReadyCanary: false, readsPods: false, awaitsAutoscalerResize: true },
+
+  // Cleanup stages, which end both a promotion and a rollback.
+  drain: {
+    metrics: 'queried',
+    needsReadyCanary: false,
+    readsPods: false,
+    isCleanup: true,
+    keepsVerifiedWeight: true,
+    awaitsScrape: true,
+    hidesSuspectMetrics: true,
+  },
+  'restore-route': { metrics: 'off', needsReadyCanary: false, readsPods: false, isCleanup: true },
+  'remove-preview': { metrics: 'off', needsReadyCanary: false, readsPods: false, isCleanup: true },
+  'remove-canary': {
+    metrics: 'off',
+    needsReadyCanary: false,
+    readsPods: false,
+    isCleanup: true,
+    needsRestoredRoute: true,
+  },
+  'give-back': { metrics: 'off', needsReadyCanary: false, readsPods: false, isCleanup: true, needsRestoredRoute: true },
+  'remove-service': {
+    metrics: 'off',
+    needsReadyCanary: false,
+    readsPods: false,
+    isCleanup: true,
+    needsRestoredRoute: true,
+    isRoutine: true,
+  },
+  'remove-companions': { metrics: 'off', needsReadyCanary: false, readsPods: false, isCleanup: true },
+  'release-autoscaler': {
+    metrics: 'off',
+    needsReadyCanary: false,
+    readsPods: false,
+    isCleanup: true,
+    awaitsAutoscalerResize: true,
+  },
+  'finish-application': { metrics: 'off', needsReadyCanary: false, readsPods: false, isCleanup: true },
+  'clean-up-application': { metrics: 'off', needsReadyCanary: false, readsPods: false, isCleanup: true },
+  unclaim: { metrics: 'off', needsReadyCanary: false, readsPods: false, isCleanup: true, isRoutine: true },
+};
+
+export const getStageFlags = ({ name }: Pick<Stage, 'name'>): StageFlags => STAGE_FLAGS[name];
+
+export const hasStageFlag = (stage: Pick<Stage, 'name'>, flag: BooleanStageFlag): boolean =>
+  getStageFlags(stage)[flag] === true;
