@@ -204,5 +204,5 @@ export const describeApplicationChanges = ({ changes, migrations, copies }: Plan
   ] as const;
   const formatList = (items: readonly string[]): string =>
     `${items.slice(0, 50).join(', ')}${items.length > 50 ? `, and ${items.length - 50} more` : ''}`;
-  return groups.flatMap(([title, items]) => (items.length === 0 ? [] : [`${title}: ${formatList(items)}`]));
+  return groups.filter(([, items]) => items.length > 0).map(([title, items]) => `${title}: ${formatList(items)}`);
 };

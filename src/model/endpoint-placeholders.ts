@@ -7,14 +7,15 @@ const replacePlaceholders = (
   text: string,
   values: PlaceholderValues,
   escapeValue: (value: string, name: string) => string,
-): string =>
-  findPlaceholders(text).reduceRight(
-    (result, { name, from, to }) =>
-      Object.hasOwn(values, name)
-        ? `${result.slice(0, from)}${escapeValue(values[name] ?? '', name)}${result.slice(to)}`
-        : result,
-    text,
-  );
+): string => {
+  let result = text;
+  // The last placeholder is replaced first, so that the offsets of the earlier ones stay valid.
+  for (const { name, from, to } of findPlaceholders(text).toReversed()) {
+    if (!Object.hasOwn(values, name)) continue;
+    result = `${result.slice(0, from)}${escapeValue(values[name] ?? '', name)}${result.slice(to)}`;
+  }
+  return result;
+};
 
 /**
  * Fills in the placeholders of a URL. The `{{pods}}` regular expression gets explicit anchors, because the endpoint

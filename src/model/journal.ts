@@ -36,7 +36,10 @@ export const createJournal = (limits = { first: MAX_HEAD_ENTRIES, last: MAX_TAIL
         fullEntry.text.length > MAX_ENTRY_LENGTH
           ? { ...fullEntry, text: `${fullEntry.text.slice(0, MAX_ENTRY_LENGTH)}…` }
           : fullEntry;
-      if (first.length < limits.first) return void first.push(entry);
+      if (first.length < limits.first) {
+        first.push(entry);
+        return;
+      }
       last.push(entry);
       const droppedEntry = last.length > limits.last ? last.shift() : undefined;
       if (droppedEntry !== undefined) omitted = { count: (omitted?.count ?? 0) + 1, end: droppedEntry };

@@ -110,4 +110,4 @@ export const getReleaseStartTime = ({ moments, at }: Notification): Ms => moment
 
 /** Formats a Deployment's location as `shop/checkout`, or with its cluster as `eu-west/shop/checkout`. */
 export const formatDeploymentPath = ({ cluster, namespace, deployment }: ReleaseFacts): string =>
-  [...(cluster === null ? [] : [cluster]), namespace, deployment].join('/');
+  cluster === null ? `${namespace}/${deployment}` : `${cluster}/${namespace}/${deployment}`;

@@ -32,18 +32,19 @@ export interface PodResourceUsage {
 /** The PodMetrics kind, as defined in k8s.io/metrics 0.36.3, pkg/apis/metrics/v1beta1/types.go. */
 export const POD_METRICS: ResourceKind = { apiVersion: 'metrics.k8s.io/v1beta1', kind: 'PodMetrics', plural: 'pods' };
 
+/** Sums the containers' usage of one resource. Returns NaN if a container has no valid quantity for it. */
+const sumContainerUsage = ({ containers }: KubeObject, resource: keyof PodResourceUsage): number => {
+  let total = 0;
+  for (const container of asArray(containers))
+    total += parseResourceQuantity(asRecord(asRecord(container)['usage'])[resource]) ?? Number.NaN;
+  return total;
+};
+
 /** Averages the CPU and memory usage in PodMetrics objects. Returns null if no pod has been measured yet. */
 export const computeMeanPodUsage = (podMetrics: readonly KubeObject[]): PodResourceUsage | null => {
-  const pods = podMetrics.flatMap(({ containers }) => {
-    const sumContainerUsage = (resource: string): number =>
-      asArray(containers).reduce<number>(
-        (total, container) =>
-          total + (parseResourceQuantity(asRecord(asRecord(container)['usage'])[resource]) ?? Number.NaN),
-        0,
-      );
-    const usage = { cpu: sumContainerUsage('cpu'), memory: sumContainerUsage('memory') };
-    return usage.cpu >= 0 && usage.memory > 0 ? [usage] : [];
-  });
+  const pods = podMetrics
+    .map((pod) => ({ cpu: sumContainerUsage(pod, 'cpu'), memory: sumContainerUsage(pod, 'memory') }))
+    .filter(({ cpu, memory }) => cpu >= 0 && memory > 0);
   const computeMean = (resource: keyof PodResourceUsage): number =>
     pods.reduce((total, pod) => total + pod[resource], 0) / pods.length;
   return pods.length === 0 ? null : { cpu: computeMean('cpu'), memory: computeMean('memory') };

@@ -25,7 +25,8 @@ export interface PodHealth extends Omit<TrackedPod, 'restarted' | 'isDown'> {
 
 const describeLastTermination = ({ lastState }: ContainerStatus): string => {
   const { reason, exitCode } = lastState?.terminated ?? {};
-  return reason === 'OOMKilled' ? reason : typeof exitCode === 'number' ? `exit code ${exitCode}` : '';
+  if (reason === 'OOMKilled') return reason;
+  return typeof exitCode === 'number' ? `exit code ${exitCode}` : '';
 };
 
 /** True if the pod's containers may still be running. That includes a terminating pod. */

@@ -42,10 +42,9 @@ export const TARGET_GROUP_PLACEHOLDER = 'target-group';
  * inside a string.
  */
 export const blankQuotedStrings = (text: string, quotes: string): string => {
+  if (quotes === '') return text;
   const stringPatterns = [...quotes].map((quote) => `${quote}(?:\\\\.|[^${quote}\\\\])*${quote}`);
-  return quotes === ''
-    ? text
-    : text.replace(new RegExp(stringPatterns.join('|'), 'gs'), (match) => '_'.repeat(match.length));
+  return text.replace(new RegExp(stringPatterns.join('|'), 'gs'), (match) => '_'.repeat(match.length));
 };
 
 const isInLanguageTemplate = ({ quotes, templates }: QueryLanguage, text: string, offset: number): boolean => {
@@ -114,16 +113,15 @@ export const findPlaceholderError = (language: QueryLanguage, text: string, use:
   const { before, isQuoted, pattern } = getPlaceholderContext(language, text, use);
   const placeholderText = `\`{{${use.name}}}\``;
   if (pattern !== null) return null;
-  if (use.name !== 'pods')
-    return !isQuoted && language.bare === undefined && VERSION_SPECIFIC_PLACEHOLDERS.includes(use.name)
-      ? `${placeholderText} must be quoted`
-      : null;
+  if (use.name !== 'pods') {
+    const lacksQuotes = !isQuoted && language.bare === undefined && VERSION_SPECIFIC_PLACEHOLDERS.includes(use.name);
+    return lacksQuotes ? `${placeholderText} must be quoted` : null;
+  }
   if (!isQuoted && language.barePods !== undefined) return null;
   if (language.pattern === undefined)
     return `${placeholderText} is a regular expression, which this provider does not support. Select by \`{{deployment}}\``;
-  return !isQuoted || LITERAL_COMPARISON_PATTERN.test(before)
-    ? `${placeholderText} is a regular expression. Use it as in \`${language.pattern.example}\``
-    : null;
+  if (isQuoted && !LITERAL_COMPARISON_PATTERN.test(before)) return null;
+  return `${placeholderText} is a regular expression. Use it as in \`${language.pattern.example}\``;
 };
 
 /**
@@ -134,21 +132,21 @@ export const findPlaceholderWarning = (language: QueryLanguage, text: string, us
   const { before, after, isQuoted, pattern } = getPlaceholderContext(language, text, use);
   const placeholderText = `\`{{${use.name}}}\``;
   const example = `\`${language.pattern?.example}\``;
-  if (use.name === 'pods')
-    return pattern === null && isQuoted
-      ? `${placeholderText} is a regular expression, and matches nothing where the query expects plain text. The usual form is ${example}`
-      : null;
-  if (!VERSION_SPECIFIC_PLACEHOLDERS.includes(use.name))
-    return use.name !== 'window' && pattern === null && !isQuoted && language.bare === undefined
-      ? `${placeholderText} is not in quotes, so it is read as an identifier. Quote it if it is a value`
-      : null;
+  if (use.name === 'pods') {
+    if (pattern !== null || !isQuoted) return null;
+    return `${placeholderText} is a regular expression, and matches nothing where the query expects plain text. The usual form is ${example}`;
+  }
+  if (!VERSION_SPECIFIC_PLACEHOLDERS.includes(use.name)) {
+    if (use.name === 'window' || pattern !== null || isQuoted || language.bare !== undefined) return null;
+    return `${placeholderText} is not in quotes, so it is read as an identifier. Quote it if it is a value`;
+  }
   const isPrefix =
     LEADING_WILDCARD_PATTERN.test(after) ||
     (language.partly?.test(before) === true && !NAME_DELIMITER_PATTERN.test(after));
+  const matchesPartOfName = pattern === null ? isPrefix : OPEN_ENDED_REGEX_PATTERN.test(after);
+  if (!matchesPartOfName) return null;
   const alternative = language.pattern === undefined ? '' : `, or write ${example}`;
-  return (pattern === null ? isPrefix : OPEN_ENDED_REGEX_PATTERN.test(after))
-    ? `${placeholderText} seems to match part of a name. The canary's name begins with stable's, so its requests would count for both. Compare a field with the whole name${alternative}`
-    : null;
+  return `${placeholderText} seems to match part of a name. The canary's name begins with stable's, so its requests would count for both. Compare a field with the whole name${alternative}`;
 };
 
 /**
@@ -185,7 +183,8 @@ export const bindProviderQuery = (
   text: string,
   values: Readonly<Record<string, string>>,
 ): Result<string, string> => {
-  let [result, offset] = ['', 0];
+  let result = '';
+  let offset = 0;
   for (const use of findQueryPlaceholders(language, text)) {
     const value = Object.hasOwn(values, use.name) ? values[use.name] : undefined;
     if (value === undefined) return problem('the query has an unknown placeholder');

@@ -24,7 +24,7 @@ export interface ScrapeReading {
 
 export const toRouteCountKey = (kind: string, route: string): string => `${kind} ${route}`;
 
-export const parseRouteCountKey = (key: string): readonly [what: string, route: string] => {
+export const parseRouteCountKey = (key: string): readonly [kind: string, route: string] => {
   const separatorIndex = key.indexOf(' ');
   return [key.slice(0, separatorIndex), key.slice(separatorIndex + 1)];
 };
@@ -45,7 +45,8 @@ export const sumOverRoutes = (counts: RouteCounts, kind: string): number =>
 export const listCountedRoutes = (counts: RouteCounts): readonly string[] =>
   Object.keys(counts)
     .map(parseRouteCountKey)
-    .flatMap(([kind, route]) => (kind === REQUESTS_KEY ? [route] : []));
+    .filter(([kind]) => kind === REQUESTS_KEY)
+    .map(([, route]) => route);
 
 export const addRouteCounts = (countsList: readonly RouteCounts[]): RouteCounts => {
   const sum: Record<string, number> = {};
@@ -60,7 +61,9 @@ export const scaleRouteCounts = (counts: RouteCounts, factor: number): RouteCoun
 export const toLatencyBoundCountKey = (bound: number): string => `>${bound}`;
 
 /** Returns the histogram bounds that occur in the counts, in ascending order. */
-export const listCountedLatencyBounds = (counts: RouteCounts): readonly number[] =>
-  [
-    ...new Set(Object.keys(counts).flatMap((key) => (key.startsWith('>') ? [Number.parseFloat(key.slice(1))] : []))),
-  ].sort((a, b) => a - b);
+export const listCountedLatencyBounds = (counts: RouteCounts): readonly number[] => {
+  const bounds = Object.keys(counts)
+    .filter((key) => key.startsWith('>'))
+    .map((key) => Number.parseFloat(key.slice(1)));
+  return [...new Set(bounds)].sort((a, b) => a - b);
+};

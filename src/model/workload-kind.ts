@@ -42,8 +42,10 @@ const WORKLOAD_KINDS = {
 
 type WorkloadKindFields = Pick<Target, 'pair' | 'succeeds'>;
 
-export const getWorkloadKind = ({ pair, succeeds }: WorkloadKindFields): WorkloadKind =>
-  succeeds !== undefined ? WORKLOAD_KINDS.knative : pair !== null ? WORKLOAD_KINDS.pair : WORKLOAD_KINDS.deployment;
+export const getWorkloadKind = ({ pair, succeeds }: WorkloadKindFields): WorkloadKind => {
+  if (succeeds !== undefined) return WORKLOAD_KINDS.knative;
+  return pair === null ? WORKLOAD_KINDS.deployment : WORKLOAD_KINDS.pair;
+};
 
 type WorkloadNames = WorkloadKindFields & Pick<Target, 'deployment' | 'canaryDeployment'>;
 
