@@ -30,7 +30,6 @@ export const recordApplicationProgress = (
       retryAt: waitingFor === null ? now : now + TASK_POLL_INTERVAL_MS,
     },
   };
-  return undoes === undefined
-    ? updatedRollout
-    : enterStageByName({ ...updatedRollout, reason: undoes, undoes: true }, 'revert-stable', now);
+  if (undoes === undefined) return updatedRollout;
+  return enterStageByName({ ...updatedRollout, reason: undoes, undoes: true }, 'revert-stable', now);
 };

@@ -91,11 +91,9 @@ const estimateBypassRate = (
 ): number => {
   const counts = metrics.find(({ name }) => name === findRequestCountMetric(plan)?.name)?.requests ?? null;
   if (counts === null || observedShare === null || verifiedAt === null || endedAt === null) return 0;
-  const [requests, expectedShare, seconds] = [
-    counts.canary + counts.stable,
-    weight / ALL_TRAFFIC,
-    (endedAt - verifiedAt) / 1000,
-  ];
+  const requests = counts.canary + counts.stable;
+  const expectedShare = weight / ALL_TRAFFIC;
+  const seconds = (endedAt - verifiedAt) / 1000;
   if (requests === 0 || seconds <= 0 || weight === ALL_TRAFFIC) return 0;
   const share = observedShare / ALL_TRAFFIC;
   const scrapes = Math.max(1, (seconds * 1000) / Math.max(1_000, plan.timings.counterMs));
@@ -103,22 +101,22 @@ const estimateBypassRate = (
   const tolerance =
     Math.max(0.03, 4 * Math.sqrt((expectedShare * (1 - expectedShare)) / requests)) +
     (1.5 * expectedShare * (1 - expectedShare)) / scrapes;
+  if (share >= expectedShare - tolerance) return 0;
   // The rate uses the whole step, because counting starts before the step's weight is confirmed.
-  return share >= expectedShare - tolerance
-    ? 0
-    : (requests * (1 - share / expectedShare)) / ((endedAt - startedAt) / 1000);
+  return (requests * (1 - share / expectedShare)) / ((endedAt - startedAt) / 1000);
 };
 
 /** Returns the traffic that bypassed the route, or null if none was seen or no metric counts requests. */
 export const findBypassTraffic = ({ plan, outside, steps }: Rollout): BypassTraffic | null => {
   if (plan.abilities.unit === 'pods') return null;
-  if (outside !== null)
-    return outside.requests < MIN_BYPASS_REQUESTS
-      ? null
-      : { perSecond: outside.requests / (outside.ms / 1000), at: ALL_TRAFFIC };
+  if (outside !== null) {
+    if (outside.requests < MIN_BYPASS_REQUESTS) return null;
+    return { perSecond: outside.requests / (outside.ms / 1000), at: ALL_TRAFFIC };
+  }
   const lastPassedStep = steps.findLast(({ verdict }) => verdict === 'passed');
-  const perSecond = lastPassedStep === undefined ? 0 : estimateBypassRate(plan, lastPassedStep);
-  return lastPassedStep === undefined || perSecond === 0 ? null : { perSecond, at: lastPassedStep.weight };
+  if (lastPassedStep === undefined) return null;
+  const perSecond = estimateBypassRate(plan, lastPassedStep);
+  return perSecond === 0 ? null : { perSecond, at: lastPassedStep.weight };
 };
 
 /** Builds the warning about requests that bypassed the route and reached stable. Returns null if none were seen. */
@@ -135,8 +133,10 @@ export const describeBypassTraffic = (rollout: Rollout): string | null => {
   return `${rate} ${explanation}. These requests were not split, and got the new version only when stable was updated. The figure includes health checks if the metric counts them`;
 };
 
-const formatAllRouteTrafficPhrase = ({ routes, selectors }: Target): string =>
-  `all traffic on the ${routes.length === 0 || selectors !== undefined ? 'Service' : routes.length === 1 ? 'route' : 'routes'}`;
+const formatAllRouteTrafficPhrase = ({ routes, selectors }: Target): string => {
+  if (routes.length === 0 || selectors !== undefined) return 'all traffic on the Service';
+  return routes.length === 1 ? 'all traffic on the route' : 'all traffic on the routes';
+};
 
 /**
  * Returns the phrase for a weight of 100% in a plan. It is "all traffic", or "all traffic on the route" if another path

@@ -47,9 +47,8 @@ export const findCommandRejection = (rollout: Rollout, command: RolloutCommand):
       return rollout.paused === null ? null : `the rollout is already paused (${rollout.paused.by})`;
     case 'resume':
       if (isAwaitingApproval(rollout)) return findApproverProblem(rollout, command.by);
-      return rollout.paused === null && !isAtUserDeployStep(rollout)
-        ? 'the rollout is neither paused nor waiting for approval'
-        : null;
+      if (rollout.paused !== null || isAtUserDeployStep(rollout)) return null;
+      return 'the rollout is neither paused nor waiting for approval';
     case 'promote':
       if (rollout.committedAt !== null && !isPromotionStopped(rollout)) return 'the rollout is already being promoted';
       return findApproverProblem(rollout, command.by);
@@ -96,9 +95,10 @@ const applyCommand = (rollout: Rollout, command: RolloutCommand, now: Ms): Rollo
   const by = command.by ?? 'a cluster user';
   // If `hold` or the approval timeout expired while no job was running, any command other than `abort` fails the
   // rollout with that reason.
-  const expiryReason =
-    rollout.committedAt === null ? (checkHoldExpired(rollout, now) ?? checkApprovalTimeout(rollout, now)) : null;
-  if (expiryReason !== null && command.name !== 'abort') return rollBackOrHalt(rollout, expiryReason, now);
+  if (rollout.committedAt === null && command.name !== 'abort') {
+    const expiryReason = checkHoldExpired(rollout, now) ?? checkApprovalTimeout(rollout, now);
+    if (expiryReason !== null) return rollBackOrHalt(rollout, expiryReason, now);
+  }
   switch (command.name) {
     case 'pause':
       return { ...rollout, paused: { by, since: now } };
@@ -117,9 +117,8 @@ const resumeRollout = (rollout: Rollout, by: string, now: Ms): Rollout => {
   // After `until: promotion`, an expired `hold` is handled later, once it is known which version stable runs.
   if (checkHoldExpired(rollout, now) !== null) return rollout;
   const resumedRollout = { ...rollout, paused: null, approval };
-  return rollout.stage.name === 'read-stable'
-    ? enterStageByName({ ...resumedRollout, reason: null }, 'await-stable', now)
-    : resumedRollout;
+  if (rollout.stage.name !== 'read-stable') return resumedRollout;
+  return enterStageByName({ ...resumedRollout, reason: null }, 'await-stable', now);
 };
 
 /**
@@ -141,17 +140,16 @@ export const skipRemainingSteps = (rollout: Rollout, now: Ms): Rollout =>
 
 const abortRollout = (rollout: Rollout, by: string, now: Ms): Rollout => {
   const reason: Reason = { code: 'aborted-by-user', text: `Aborted by ${by}`, metric: null };
+  if (rollout.committedAt === null) return rollBackOrHalt(rollout, reason, now);
   // Past the point of no return, the possible actions depend on the version that stable runs, so stable is read first.
-  return rollout.committedAt !== null
-    ? enterStageByName({ ...dropCancellableEffects(rollout), reason, paused: null }, 'read-stable', now)
-    : rollBackOrHalt(rollout, reason, now);
+  return enterStageByName({ ...dropCancellableEffects(rollout), reason, paused: null }, 'read-stable', now);
 };
 
 /** Starts waiting for the approval of the current step, unless the approval has already been requested. */
-export const requestApproval = (rollout: Rollout, now: Ms): Rollout =>
-  rollout.approval?.step === rollout.step
-    ? rollout
-    : { ...rollout, approval: { step: rollout.step, since: now, by: null }, revision: rollout.revision + 1 };
+export const requestApproval = (rollout: Rollout, now: Ms): Rollout => {
+  if (rollout.approval?.step === rollout.step) return rollout;
+  return { ...rollout, approval: { step: rollout.step, since: now, by: null }, revision: rollout.revision + 1 };
+};
 
 /**
  * Returns the text of the `until` gate, such as `until: 20%`, if the job must end after the current step. That is the

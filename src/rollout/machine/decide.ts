@@ -1,7 +1,7 @@
 import { formatObjectRef } from '../../kube/objects/objects.ts';
-import type { Target } from '../../model/plan.ts';
+import type { ExistingCanary, PinnedAutoscaler, Target } from '../../model/plan.ts';
 import type { Reason } from '../../model/reason.ts';
-import type { Observation, Rollout, RolloutEvent } from '../../model/rollout.ts';
+import type { Observation, Rollout, RolloutEvent, Wait } from '../../model/rollout.ts';
 import { describeStableRequirement, findUnmetStableRequirement } from '../../model/serving.ts';
 import { getStageFlags, hasStageFlag } from '../../model/stage-flags.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
@@ -20,7 +20,7 @@ import {
 } from './phases/in-place.ts';
 import { getCurrentPlannedStep, getCurrentStepReplicas } from './phases/progressing.ts';
 import { describeMissingStableData } from './phases/promoting.ts';
-import { findFreshObservation, isTrafficSplitByRouter } from './phases/stage-definition.ts';
+import { findFreshObservation, isTrafficSplitByRouter, type StageDefinition } from './phases/stage-definition.ts';
 import { recordRolloutEvent } from './record.ts';
 import {
   enterPhase,
@@ -61,25 +61,30 @@ import { checkHoldExpired, isAwaitingApproval } from './waiting.ts';
  */
 export const applyRolloutEvent = (rollout: Rollout, event: RolloutEvent): Rollout => {
   if (isTerminalPhase(rollout.phase) || isStaleEvent(rollout, event)) return rollout;
-  return decideNextState(recordRolloutEvent(rollout, event), event);
+  const { now } = event;
+  let current = recordRolloutEvent(rollout, event);
+  if (event.kind === 'lock-lost') {
+    const text = `Lost the lock: ${event.how}. This run makes no further changes`;
+    return enterTerminalPhase(current, 'halted', { code: 'lock-lost', text, metric: null }, now);
+  }
+
+  current = withStableOutageWarning(current);
+  // The clock advances before a command is applied, so that the time before a `resume` still counts as paused.
+  current = advanceStepClock(current, now);
+  if (event.kind === 'cancel-requested') current = handleCancellation(current, now);
+  if (event.kind === 'commanded') current = handleRolloutCommand(current, event.command, now);
+  current = updateStepRecord(current, now);
+
+  let next = makeOneTransition(current, now);
+  while (next !== current) {
+    current = next;
+    next = makeOneTransition(current, now);
+  }
+  return withDueEffects({ ...current, waits: listActiveWaits(current, now) }, now);
 };
 
 const isStaleEvent = (rollout: Rollout, event: RolloutEvent): boolean =>
   'effect' in event && !rollout.open.some(({ id }) => id === event.effect);
-
-const decideNextState = (recordedRollout: Rollout, event: RolloutEvent): Rollout => {
-  const { now } = event;
-  if (event.kind === 'lock-lost') {
-    const text = `Lost the lock: ${event.how}. This run makes no further changes`;
-    return enterTerminalPhase(recordedRollout, 'halted', { code: 'lock-lost', text, metric: null }, now);
-  }
-  // The clock advances before a command is applied, so that the time before a `resume` still counts as paused.
-  const tickedRollout = advanceStepClock(withStableOutageWarning(recordedRollout), now);
-  let current = updateStepRecord(applyCancelOrCommand(tickedRollout, event), now);
-  for (let next = makeOneTransition(current, now); next !== current; next = makeOneTransition(current, now))
-    current = next;
-  return withDueEffects({ ...current, waits: listActiveWaits(current, now) }, now);
-};
 
 /**
  * Adds a warning if stable has no ready pod and the router needs one. An outage that ends before the rollout does would
@@ -92,11 +97,6 @@ const withStableOutageWarning = (rollout: Rollout): Rollout => {
   return rollout.warnings.includes(warning) ? rollout : { ...rollout, warnings: [...rollout.warnings, warning] };
 };
 
-const applyCancelOrCommand = (rollout: Rollout, event: RolloutEvent): Rollout => {
-  if (event.kind === 'cancel-requested') return handleCancellation(rollout, event.now);
-  return event.kind === 'commanded' ? handleRolloutCommand(rollout, event.command, event.now) : rollout;
-};
-
 /**
  * True while it is too early to report missing data. A metrics provider needs a few scrapes to discover new pods and to
  * reflect a new weight.
@@ -104,21 +104,22 @@ const applyCancelOrCommand = (rollout: Rollout, event: RolloutEvent): Rollout =>
 const isAwaitingFirstScrapes = ({ stage, plan }: Rollout, now: Ms): boolean =>
   now < (stage.verifiedAt ?? stage.since) + plan.timings.minWindowMs;
 
-const listActiveWaits = (rollout: Rollout, now: Ms): Rollout['waits'] => {
+const listMetricWaits = (rollout: Rollout, now: Ms): readonly Wait[] => {
+  if (!hasStageFlag(rollout.stage, 'holdsStep'))
+    return isBlockedBySuspectMetric(rollout) ? listSuspectMetricWaits(rollout) : [];
+  return listReasonsStepMustWait(rollout).filter(
+    ({ kind }) => hasStepIntervalElapsed(rollout) || (kind === 'no-data' && !isAwaitingFirstScrapes(rollout, now)),
+  );
+};
+
+/** Lists the reasons why the rollout is waiting at the moment, for the log and the reports. */
+export const listActiveWaits = (rollout: Rollout, now: Ms): readonly Wait[] => {
   if (isTerminalPhase(rollout.phase)) return [];
-  const { paused, approval, stage } = rollout;
-  const metricWaits = hasStageFlag(stage, 'holdsStep')
-    ? listReasonsStepMustWait(rollout).filter(
-        ({ kind }) => hasStepIntervalElapsed(rollout) || (kind === 'no-data' && !isAwaitingFirstScrapes(rollout, now)),
-      )
-    : isBlockedBySuspectMetric(rollout)
-      ? listSuspectMetricWaits(rollout)
-      : [];
-  return [
-    ...metricWaits,
-    ...(paused === null ? [] : [{ kind: 'paused', ...paused } as const]),
-    ...(approval !== null && isAwaitingApproval(rollout) ? [{ kind: 'approval', since: approval.since } as const] : []),
-  ];
+  const { paused, approval } = rollout;
+  const waits = [...listMetricWaits(rollout, now)];
+  if (paused !== null) waits.push({ kind: 'paused', ...paused });
+  if (approval !== null && isAwaitingApproval(rollout)) waits.push({ kind: 'approval', since: approval.since });
+  return waits;
 };
 
 const hasStepIntervalElapsed = (rollout: Rollout): boolean =>
@@ -161,7 +162,7 @@ const advanceSuspicionClock = (rollout: Rollout, now: Ms): Rollout => {
 
 /**
  * Makes at most one transition, such as handling a failure or entering the next stage. Returns the same object if
- * nothing changes, which ends the loop in `decideNextState`.
+ * nothing changes, which ends the loop in `applyRolloutEvent`.
  */
 const makeOneTransition = (rollout: Rollout, now: Ms): Rollout => {
   const definition = findStageDefinition(rollout);
@@ -170,15 +171,14 @@ const makeOneTransition = (rollout: Rollout, now: Ms): Rollout => {
   if (failover !== null) return startFailover(rollout, failover, rollout.observation, now);
   const failure = findRolloutFailure(rollout, now);
   if (failure !== null) return handleStageFailure(rollout, definition.onFailure, failure, now);
-  if (isReadStableStage(rollout)) return decideFromStableVersion(rollout, now);
+  if (rollout.stage.name === 'read-stable') return decideFromStableVersion(rollout, now);
   if (hasCanaryBackendReappeared(rollout)) return restoreRouteAgain(rollout, now);
   if (isCanaryUndersized(rollout)) return enterStageByName(rollout, 'scale', now);
   if (hasSweepSampledMetrics(rollout, now)) return stayPaused(rollout, now);
   if (definition.waitingFor(rollout, now) !== null || isBlockedBySuspectMetric(rollout)) return rollout;
   if (rollout.paused === null || !wouldRaiseWeightNext(rollout)) return enterNextStage(rollout, now);
-  return rollout.stage.name === 'all-traffic' && !wereAllMetricsQueriedInStage(rollout, now)
-    ? rollout
-    : stayPaused(rollout, now);
+  if (rollout.stage.name === 'all-traffic' && !wereAllMetricsQueriedInStage(rollout, now)) return rollout;
+  return stayPaused(rollout, now);
 };
 
 /**
@@ -189,35 +189,32 @@ const continueAfterFailover = (rollout: Rollout, now: Ms): Rollout => {
   if (rollout.checks && rollout.haltedBy !== undefined && rollout.paused === null)
     return enterTerminalPhase(rollout, 'halted', rollout.haltedBy, now);
   if (rollout.undoes) return enterStageByName(rollout, 'revert-stable', now);
-  return enterStageByName(
-    rollout,
-    isStableDeployedByUser(rollout) || rollout.reason !== null ? 'read-stable' : 'stable-ready',
-    now,
-  );
+  const mustReadStable = isStableDeployedByUser(rollout) || rollout.reason !== null;
+  return enterStageByName(rollout, mustReadStable ? 'read-stable' : 'stable-ready', now);
 };
 
 const handleStageFailure = (
   rollout: Rollout,
-  onFailure: 'roll-back' | 'halt' | 'go-on',
+  onFailure: StageDefinition['onFailure'],
   reason: Reason,
   now: Ms,
-): Rollout =>
-  onFailure === 'go-on'
-    ? enterNextStage({ ...rollout, warnings: [...rollout.warnings, describeIncompleteCleanup(rollout, reason)] }, now)
-    : rollBackOrHalt(rollout, reason, now);
+): Rollout => {
+  if (onFailure !== 'go-on') return rollBackOrHalt(rollout, reason, now);
+  const warning = describeIncompleteCleanup(rollout, reason);
+  return enterNextStage({ ...rollout, warnings: [...rollout.warnings, warning] }, now);
+};
 
 /**
  * Builds the warning for a cleanup stage that failed. It includes the original values for a manual restore, because the
  * state that holds them is deleted at the end.
  */
 const describeIncompleteCleanup = ({ stage, plan: { target } }: Rollout, reason: Reason): string => {
-  const restoreHint =
-    stage.name === 'release-autoscaler'
-      ? describePinnedAutoscaler(target)
-      : stage.name === 'give-back'
-        ? describeOriginalCanaryDeployment(target)
-        : '';
-  return `Cleanup is incomplete (${stage.name}). ${reason.text}${restoreHint === '' ? '' : `. ${restoreHint}`}`;
+  const text = `Cleanup is incomplete (${stage.name}). ${reason.text}`;
+  if (stage.name === 'release-autoscaler' && target.autoscaler !== null)
+    return `${text}. ${describePinnedAutoscaler(target.autoscaler)}`;
+  if (stage.name === 'give-back' && target.pair !== null)
+    return `${text}. ${describeOriginalCanaryDeployment(target, target.pair)}`;
+  return text;
 };
 
 /** True if the canary has too few pods for its weight, as happens when stable is scaled up during a step. */
@@ -267,10 +264,12 @@ const wouldRaiseWeightNext = (rollout: Rollout): boolean => {
  * Keeps a paused rollout where it is. If a sweep opened it only to sample the metrics, the job ends and leaves it
  * paused.
  */
-const stayPaused = (rollout: Rollout, now: Ms): Rollout =>
-  rollout.checks && rollout.paused !== null
-    ? endJobWithRolloutPaused(rollout, rollout.paused.by, buildStillPausedReason(rollout.paused.by), now)
-    : rollout;
+const stayPaused = (rollout: Rollout, now: Ms): Rollout => {
+  if (!rollout.checks || rollout.paused === null) return rollout;
+  const { by } = rollout.paused;
+  const text = `The rollout is still paused (${by})`;
+  return endJobWithRolloutPaused(rollout, by, { code: 'paused', text, metric: null }, now);
+};
 
 /** True once a sweep has sampled every metric of a paused step, however much of the step's interval is left. */
 const hasSweepSampledMetrics = (rollout: Rollout, now: Ms): boolean =>
@@ -278,12 +277,6 @@ const hasSweepSampledMetrics = (rollout: Rollout, now: Ms): boolean =>
   rollout.paused !== null &&
   hasStageFlag(rollout.stage, 'holdsStep') &&
   wereAllMetricsQueriedInStage(rollout, now);
-
-const buildStillPausedReason = (by: string): Reason => ({
-  code: 'paused',
-  text: `The rollout is still paused (${by})`,
-  metric: null,
-});
 
 const enterNextStage = (rollout: Rollout, now: Ms): Rollout => {
   if (hasStageFlag(rollout.stage, 'isFallbackToCanary')) return continueFallbackToCanary(rollout, now);
@@ -305,9 +298,9 @@ const enterNextStage = (rollout: Rollout, now: Ms): Rollout => {
       return finishStep(rollout, now);
     case 'promoting':
       if (rollout.undoes) return enterTerminalPhase(rollout, 'rolled-back', rollout.reason, now);
-      return rollout.application?.failure === undefined
-        ? enterTerminalPhase(rollout, 'promoted', buildCompletedReason(rollout), now)
-        : enterTerminalPhase(rollout, 'halted', rollout.application.failure, now);
+      if (rollout.application?.failure !== undefined)
+        return enterTerminalPhase(rollout, 'halted', rollout.application.failure, now);
+      return enterTerminalPhase(rollout, 'promoted', buildCompletedReason(rollout), now);
     default:
       return enterTerminalPhase(rollout, 'rolled-back', rollout.reason, now);
   }
@@ -342,22 +335,19 @@ const pauseAtUntilGate = (rollout: Rollout, until: string, now: Ms): Rollout =>
 
 /** Adds a warning if traffic bypassed the route, or if the updated stable could not be analysed. */
 const withPromotionWarnings = (rollout: Rollout): Rollout => {
-  const bypassWarning =
-    hasStageFlag(rollout.stage, 'awaitsUpdatedStable') && !rollout.undoes ? describeBypassTraffic(rollout) : null;
-  if (bypassWarning !== null && !rollout.warnings.includes(bypassWarning))
-    return { ...rollout, warnings: [...rollout.warnings, bypassWarning] };
+  const { stage, plan, undoes, warnings } = rollout;
+  if (undoes) return rollout;
+  if (hasStageFlag(stage, 'awaitsUpdatedStable')) {
+    const bypassWarning = describeBypassTraffic(rollout);
+    if (bypassWarning !== null && !warnings.includes(bypassWarning))
+      return { ...rollout, warnings: [...warnings, bypassWarning] };
+  }
   // Without a router, no traffic shifts back to stable, so no metric data is expected.
-  const isAnalysed =
-    hasStageFlag(rollout.stage, 'isTrafficReturn') && !rollout.undoes && rollout.plan.abilities.allTraffic;
-  const missingData = isAnalysed ? describeMissingStableData(rollout) : null;
+  if (!hasStageFlag(stage, 'isTrafficReturn') || !plan.abilities.allTraffic) return rollout;
+  const missingData = describeMissingStableData(rollout);
   if (missingData === null) return rollout;
-  return {
-    ...rollout,
-    warnings: [
-      ...rollout.warnings,
-      `The updated stable was not analysed ${rollout.stage.name === 'return-all' ? 'with all traffic' : 'with part of the traffic'} (${missingData})`,
-    ],
-  };
+  const trafficText = hasStageFlag(stage, 'isFirstTrafficReturn') ? 'with part of the traffic' : 'with all traffic';
+  return { ...rollout, warnings: [...warnings, `The updated stable was not analysed ${trafficText} (${missingData})`] };
 };
 
 const finishStep = (rollout: Rollout, now: Ms): Rollout => {
@@ -369,9 +359,9 @@ const finishStep = (rollout: Rollout, now: Ms): Rollout => {
   const until = findReachedUntilGate(rollout);
   if (until !== null) return pauseAtUntilGate(rollout, until, now);
   const passedRollout = updateStepRecord(rollout, now, 'passed');
-  return passedRollout.step + 1 < passedRollout.plan.steps.length
-    ? enterPhase({ ...passedRollout, step: passedRollout.step + 1 }, 'progressing', now)
-    : enterPhase(passedRollout, 'promoting', now);
+  const nextStep = passedRollout.step + 1;
+  if (nextStep >= passedRollout.plan.steps.length) return enterPhase(passedRollout, 'promoting', now);
+  return enterPhase({ ...passedRollout, step: nextStep }, 'progressing', now);
 };
 
 // --- restore hints ------------------------------------------------------------
@@ -379,12 +369,8 @@ const finishStep = (rollout: Rollout, now: Ms): Rollout => {
 const getJsonPointerLastKey = (path: string): string =>
   (path.split('/').at(-1) ?? path).replaceAll('~1', '/').replaceAll('~0', '~');
 
-/**
- * Describes the autoscaler fields that the user must restore by hand if the rollout could not. Returns '' if there is
- * no autoscaler.
- */
-const describePinnedAutoscaler = ({ autoscaler }: Target): string => {
-  if (autoscaler === null) return '';
+/** Describes the autoscaler fields that the user must restore by hand if the rollout could not. */
+const describePinnedAutoscaler = (autoscaler: PinnedAutoscaler): string => {
   const values = autoscaler.fields.map(({ path, was, held }) => {
     const originalValue = was === null ? 'absent' : JSON.stringify(was);
     return `${getJsonPointerLastKey(path)} set to ${JSON.stringify(held)} (${originalValue} before the rollout)`;
@@ -392,12 +378,8 @@ const describePinnedAutoscaler = ({ autoscaler }: Target): string => {
   return `${formatObjectRef(autoscaler.ref)} may still have ${values.join(', and ')}`;
 };
 
-/**
- * Describes the original replicas and images of the user's own canary Deployment. Returns '' if the rollout created the
- * canary.
- */
-const describeOriginalCanaryDeployment = ({ pair, namespace, canaryDeployment }: Target): string => {
-  if (pair === null) return '';
+/** Describes the original replicas and images of the user's own canary Deployment. */
+const describeOriginalCanaryDeployment = ({ namespace, canaryDeployment }: Target, pair: ExistingCanary): string => {
   const images = pair.images.map(({ container, image }) => `${container}=${image}`).join(', ');
   return `Before the rollout, Deployment ${namespace}/${canaryDeployment} had ${pair.replicas} replicas and ${images}`;
 };
@@ -405,14 +387,11 @@ const describeOriginalCanaryDeployment = ({ pair, namespace, canaryDeployment }:
 // The functions below implement the `read-stable` stage. Past the point of no return, the version that stable runs
 // decides whether the promotion is finished or undone.
 
-const isReadStableStage = ({ stage }: Rollout): boolean => stage.name === 'read-stable';
-
 const decideFromStableVersion = (rollout: Rollout, now: Ms): Rollout => {
   const observation = findFreshObservation(rollout);
   if (observation === null || observation.progress === null) return rollout;
-  return isStableDeployedByUser(rollout)
-    ? decideAfterDeployStep(rollout, observation, now)
-    : decideAfterHalt(rollout, observation, now);
+  if (isStableDeployedByUser(rollout)) return decideAfterDeployStep(rollout, observation, now);
+  return decideAfterHalt(rollout, observation, now);
 };
 
 /**
@@ -431,9 +410,8 @@ const decideAfterHalt = (rollout: Rollout, observation: Observation, now: Ms): R
   if (reason === null) return finishPromotion(rollout, now);
   const wasInterrupted = observation.stable?.isReleased === true && haltedBy?.code === 'cancelled';
   const canFinish = (observation.progress?.kind === 'done' || wasInterrupted) && !wasUpdatedStableRejected(rollout);
-  return reason.code === 'superseded' && canFinish
-    ? finishPromotion(rollout, now)
-    : undoPromotion(rollout, reason, now);
+  if (reason.code === 'superseded' && canFinish) return finishPromotion(rollout, now);
+  return undoPromotion(rollout, reason, now);
 };
 
 /**

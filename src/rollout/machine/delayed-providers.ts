@@ -62,9 +62,8 @@ export const describeMissingProviderData = (rollout: Rollout, spec: MetricSpec, 
     return null;
   if (isAwaitingDelayedData(rollout, spec, state))
     return `${name}: the metrics provider lags by ${formatDuration(store.delayMs)}, so data for this step is complete at ${formatTime(getProviderDataReadyTime(rollout))}`;
-  return onNoData === 'ignore'
-    ? null
-    : `${name}: the metrics provider has no ${getVersionUnderTest(rollout)} data for the end of this step`;
+  if (onNoData === 'ignore') return null;
+  return `${name}: the metrics provider has no ${getVersionUnderTest(rollout)} data for the end of this step`;
 };
 
 /**
@@ -135,12 +134,9 @@ export const recordDelayedSamples = (
   provider: TimeBuckets,
   { getSample, queriedAt, now, fold }: DelayedPoll,
 ): MetricUpdate => {
-  const [subjectSample, firstBucketEnd, completeUntil] = [
-    getSample(getVersionUnderTest(rollout)),
-    getFirstBucketEndAtWeight(rollout, provider),
-    getLastCompleteBucketEnd(provider, queriedAt),
-  ];
-  const clearedNoData = { noDataSince: null, noDataWhy: null };
+  const subjectSample = getSample(getVersionUnderTest(rollout));
+  const firstBucketEnd = getFirstBucketEndAtWeight(rollout, provider);
+  const completeUntil = getLastCompleteBucketEnd(provider, queriedAt);
   // Each time bucket counts as one measurement, even if several polls return it.
   const isOld =
     subjectSample?.kind === 'value' &&
@@ -156,18 +152,13 @@ export const recordDelayedSamples = (
   const newestDataAt =
     subjectSample?.kind === 'value' ? subjectSample.at : Math.max(toldUntil.stable, toldUntil.canary);
   const isStale = metric.noDataSince === null && completeUntil - newestDataAt >= getStaleDataThresholdMs(provider);
-  const markMetricStale = (): MetricState =>
-    markMetricWithoutData(
-      rollout,
-      { ...metric, noDataSince: before.noDataSince },
-      `the metrics provider has no data after ${formatTime(newestDataAt)}`,
-      now,
-    );
-  const analysedMetric = isEarly
-    ? { ...metric, ...clearedNoData, sampledAt: now }
-    : isStale
-      ? markMetricStale()
-      : metric;
+  let analysedMetric = metric;
+  if (isEarly) {
+    analysedMetric = { ...metric, noDataSince: null, noDataWhy: null, sampledAt: now };
+  } else if (isStale) {
+    const why = `the metrics provider has no data after ${formatTime(newestDataAt)}`;
+    analysedMetric = markMetricWithoutData(rollout, { ...metric, noDataSince: before.noDataSince }, why, now);
+  }
   return { metric: { ...analysedMetric, toldUntil, nextAt: getNextBucketCompleteTime(provider, queriedAt) }, dropped };
 };
 

@@ -24,22 +24,23 @@ const formatMetricValues = (rollout: Rollout, spec: PlannedMetric, state: Metric
   const versions: readonly VersionRole[] =
     getVersionUnderTest(rollout) === 'canary' ? ['canary', 'stable'] : ['stable', 'canary'];
   if (spec.kind === 'measured') {
-    const values = versions.flatMap((version) => {
+    const values: string[] = [];
+    for (const version of versions) {
       const value = state.value[version];
-      return value === null ? [] : [`${version} ${formatNumber(value, spec.unit ?? '')}`];
-    });
+      if (value !== null) values.push(`${version} ${formatNumber(value, spec.unit ?? '')}`);
+    }
     return values.length === 0 ? 'no value yet' : values.join(', ');
   }
   const missingText = describeMissingCounts(rollout, spec, now);
   if (versions.every((version) => state.step[version].requests === 0)) return missingText;
   const slowSuffix = spec.kind === 'latency' ? ' slow' : '';
-  return versions
-    .flatMap((version) => {
-      const { requests, failures } = state.step[version];
-      if (requests > 0) return [`${version} ${formatRate(failures, requests)}${slowSuffix}`];
-      return isVersionRouted(rollout, version) ? [`${version} ${missingText}`] : [];
-    })
-    .join(', ');
+  const rates: string[] = [];
+  for (const version of versions) {
+    const { requests, failures } = state.step[version];
+    if (requests > 0) rates.push(`${version} ${formatRate(failures, requests)}${slowSuffix}`);
+    else if (isVersionRouted(rollout, version)) rates.push(`${version} ${missingText}`);
+  }
+  return rates.join(', ');
 };
 
 /**

@@ -34,9 +34,9 @@ export const buildEventLogEntries = (before: Rollout, event: RolloutEvent, after
   ...describeMetricSamples(before, event, event.kind === 'sampled' ? recordRolloutEvent(before, event) : after),
   ...describeErrorsAndWarnings(before, event, after),
   ...describeNewDataWaits(before, event, after),
-  ...describeCommandsAndChecks(before, event, after, (rollout, text, level) =>
-    createLogEntry(rollout, event.now, text, level),
-  ),
+  ...describeCommandResult(before, event, after),
+  ...describeApprovalRequest(before, event, after),
+  ...describeCheckUpdates(before, event, after),
   ...describePassedStep(before, event, after),
   ...describeStateTransition(before, event, after),
   ...describeEnteredStage(before, event, after),
@@ -105,46 +105,39 @@ const describeMetricSamples = (before: Rollout, event: RolloutEvent, recorded: R
   if (event.kind !== 'sampled') return [];
   const effect = before.open.find(({ id }) => id === event.effect);
   if (effect?.kind !== 'query') return [];
-  // A verdict may have ended the phase in which the sample was taken, so the line is grouped under the earlier phase.
-  return [
-    ...effect.metrics.flatMap((name) => {
-      const state = recorded.metrics.find((metric) => metric.name === name);
-      return state === undefined
-        ? []
-        : [createLogEntry(before, event.now, describeMetricState(recorded, state, event.now), 'debug')];
-    }),
-    ...recorded.metrics.flatMap((state) => describeNewSuspectMetric(before, state, event.now)),
-  ];
+  // A verdict may have ended the phase in which the sample was taken, so the lines are grouped under the earlier phase.
+  const entries: JournalEntry[] = [];
+  for (const name of effect.metrics) {
+    const state = recorded.metrics.find((metric) => metric.name === name);
+    if (state === undefined) continue;
+    entries.push(createLogEntry(before, event.now, describeMetricState(recorded, state, event.now), 'debug'));
+  }
+  for (const state of recorded.metrics) {
+    const warning = describeNewSuspectMetric(before, state);
+    if (warning !== null) entries.push(createLogEntry(before, event.now, warning, 'warning'));
+  }
+  return entries;
 };
 
 /**
- * Builds a warning when a metric starts to block the next weight, or when a dry-run metric would first have rolled
- * back.
+ * Returns a warning if a metric has started to block the next weight, or if a dry-run metric would have rolled back for
+ * the first time. Returns null otherwise.
  */
-const describeNewSuspectMetric = (before: Rollout, state: MetricState, now: Ms): readonly JournalEntry[] => {
-  const previousState = before.metrics.find(({ name }) => name === state.name);
-  const { verdict, wouldHave, name } = state;
+const describeNewSuspectMetric = (before: Rollout, { verdict, wouldHave, name }: MetricState): string | null => {
+  const previousState = before.metrics.find((metric) => metric.name === name);
   if (wouldHave !== null && previousState?.wouldHave === null)
-    return [
-      createLogEntry(before, now, `Dry run, would have rolled back. ${name}: ${wouldHave.explanation}`, 'warning'),
-    ];
-  const startsHolding =
-    verdict.kind === 'held' &&
-    previousState?.verdict.kind !== 'held' &&
-    !hasStageFlag(before.stage, 'hidesSuspectMetrics');
-  return startsHolding
-    ? [createLogEntry(before, now, `Holding the weight. ${name}: ${verdict.explanation}`, 'warning')]
-    : [];
+    return `Dry run, would have rolled back. ${name}: ${wouldHave.explanation}`;
+  const startsHolding = verdict.kind === 'held' && previousState?.verdict.kind !== 'held';
+  if (!startsHolding || hasStageFlag(before.stage, 'hidesSuspectMetrics')) return null;
+  return `Holding the weight. ${name}: ${verdict.explanation}`;
 };
 
 /** Builds a warning when missing metric data starts to delay a step. Other waits appear only in the heartbeat. */
 const describeNewDataWaits = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] =>
-  after.waits.flatMap((wait) =>
-    wait.kind === 'no-data' &&
-    !before.waits.some((previousWait) => previousWait.kind === 'no-data' && previousWait.metric === wait.metric)
-      ? [createLogEntry(after, event.now, `Waiting for metrics (${wait.why})`, 'warning')]
-      : [],
-  );
+  after.waits
+    .filter((wait) => wait.kind === 'no-data')
+    .filter(({ metric }) => !before.waits.some((wait) => wait.kind === 'no-data' && wait.metric === metric))
+    .map(({ why }) => createLogEntry(after, event.now, `Waiting for metrics (${why})`, 'warning'));
 
 const describePassedStep = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
   if (before.stage.name === 'load' && after.stage.name !== 'load' && after.reason === null)
@@ -155,13 +148,8 @@ const describePassedStep = (before: Rollout, event: RolloutEvent, after: Rollout
   const outcome =
     step !== undefined && hasStepPassedWithoutData(after, step) ? 'Step ended without analysis' : 'Step passed';
   // The metrics come from the state before the next step, because a new weight resets the counts.
-  return [
-    createLogEntry(
-      before,
-      event.now,
-      joinSentences(outcome, describeAllMetrics(recordRolloutEvent(before, event), event.now)),
-    ),
-  ];
+  const metrics = describeAllMetrics(recordRolloutEvent(before, event), event.now);
+  return [createLogEntry(before, event.now, joinSentences(outcome, metrics))];
 };
 
 const describeEndOfSteps = (rollout: Rollout): string => {
@@ -188,8 +176,9 @@ const describeErrorsAndWarnings = (before: Rollout, event: RolloutEvent, after: 
   // then.
   if (loadError !== null && loadError !== before.load?.trouble && !hasStageFlag(after.stage, 'setsStepWeight'))
     return [createLogEntry(after, event.now, `Could not analyse \`load\`: ${loadError}`, 'warning')];
+  const warnings = after.warnings.slice(before.warnings.length);
   const podError = describeNewCanaryStartError(before, event, after);
-  const warnings = [...(podError === null ? [] : [podError]), ...after.warnings.slice(before.warnings.length)];
+  if (podError !== null) warnings.unshift(podError);
   return warnings.map((text) => createLogEntry(after, event.now, text, 'warning'));
 };
 
@@ -217,45 +206,31 @@ const describeStateTransition = (before: Rollout, event: RolloutEvent, after: Ro
     after.stage.write.kind === 'none'
   )
     return [createLogEntry(after, event.now, 'The last change is no longer in effect. Applying it again', 'warning')];
-  if (event.kind === 'cancel-requested' && isSameStage && after.phase === 'promoting')
-    return [
-      createLogEntry(
-        after,
-        event.now,
-        'Ignoring the cancellation, because finishing this stage is the safest option',
-        'warning',
-      ),
-    ];
-  if (event.kind === 'written' && event.outcome.kind === 'done' && isLastResortWrite(before, event.effect)) {
-    const text = `Could not restore the weights. Service ${after.plan.target.canaryService} now selects the stable pods instead`;
+  if (event.kind === 'cancel-requested' && isSameStage && after.phase === 'promoting') {
+    const text = 'Ignoring the cancellation, because finishing this stage is the safest option';
     return [createLogEntry(after, event.now, text, 'warning')];
   }
-  const prescaleReplicas =
-    event.kind === 'written' && event.outcome.kind === 'done' ? findPrescaleReplicas(before, event.effect) : null;
-  if (prescaleReplicas !== null)
-    return [
-      createLogEntry(
-        before,
-        event.now,
-        `Scaling the canary to ${formatPodCount(prescaleReplicas)} ahead of the next weight`,
-      ),
-    ];
+  if (event.kind === 'written' && event.outcome.kind === 'done') {
+    if (isLastResortWrite(before, event.effect)) {
+      const text = `Could not restore the weights. Service ${after.plan.target.canaryService} now selects the stable pods instead`;
+      return [createLogEntry(after, event.now, text, 'warning')];
+    }
+    const prescaleReplicas = findPrescaleReplicas(before, event.effect);
+    if (prescaleReplicas !== null) {
+      const text = `Scaling the canary to ${formatPodCount(prescaleReplicas)} ahead of the next weight`;
+      return [createLogEntry(before, event.now, text)];
+    }
+  }
   if (before.phase !== 'rolling-back' && after.phase === 'rolling-back') {
     return [createLogEntry(after, event.now, `Rolling back. ${after.reason?.text ?? ''}`, 'error')];
   }
   if (!hasStageFlag(before.stage, 'isFallbackToCanary') && after.stage.name === 'keep-canary') {
-    return [
-      createLogEntry(
-        after,
-        event.now,
-        `Promotion stopped. ${after.reason?.text ?? ''}. ${
-          after.traffic.wanted.canary === before.traffic.wanted.canary
-            ? 'Traffic is unchanged'
-            : 'Shifting traffic to the canary, which passed the analysis'
-        }`,
-        'error',
-      ),
-    ];
+    const isWeightUnchanged = after.traffic.wanted.canary === before.traffic.wanted.canary;
+    const trafficText = isWeightUnchanged
+      ? 'Traffic is unchanged'
+      : 'Shifting traffic to the canary, which passed the analysis';
+    const text = `Promotion stopped. ${after.reason?.text ?? ''}. ${trafficText}`;
+    return [createLogEntry(after, event.now, text, 'error')];
   }
   return [];
 };
@@ -270,9 +245,9 @@ const describeEnteredStage = (before: Rollout, event: RolloutEvent, after: Rollo
     lines.push(createLogEntry(before, event.now, wasDrainConfirmed ? 'Canary drained' : 'Drain period ended'));
   }
   const text = isSameStage && event.kind !== 'started' ? null : describeStageStart(after);
-  return text === null || isTerminalPhase(after.phase)
-    ? lines
-    : [...lines, createLogEntry(after, event.now, text, isRoutineStage(after) ? 'debug' : 'info')];
+  if (text !== null && !isTerminalPhase(after.phase))
+    lines.push(createLogEntry(after, event.now, text, isRoutineStage(after) ? 'debug' : 'info'));
+  return lines;
 };
 
 const isRoutineStage = (rollout: Rollout): boolean =>
@@ -314,34 +289,20 @@ const describePausedRollout = ({ plan, traffic, reason, paused }: Rollout, now: 
   return `Paused with the canary at ${formatWeight(traffic.wanted.canary)}. ${reason?.text ?? ''}. No analysis runs until a job resumes it, and \`hold\` expires in ${formatDuration(remainingMs)}`;
 };
 
-type EntryFactory = (rollout: Rollout, text: string, level?: JournalEntry['level']) => JournalEntry;
+// --- commands and approvals ---------------------------------------------------
 
-/** Builds the log lines for commands, approvals and checks. */
-const describeCommandsAndChecks = (
-  before: Rollout,
-  event: RolloutEvent,
-  after: Rollout,
-  createEntry: EntryFactory,
-): readonly JournalEntry[] => [
-  ...(event.kind === 'commanded' ? describeCommandResult(before, event.command, after, createEntry) : []),
-  ...describeApprovalRequest(before, after, createEntry),
-  ...describeCheckUpdates(before, after, createEntry),
-];
-
-const describeCommandResult = (
-  before: Rollout,
-  command: RolloutCommand,
-  after: Rollout,
-  createEntry: EntryFactory,
-): readonly JournalEntry[] => {
+const describeCommandResult = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
+  if (event.kind !== 'commanded') return [];
   const recordedCommand = after.asked.at(-1);
   if (after.asked.length === before.asked.length || recordedCommand === undefined) return [];
+  const { command, now } = event;
   const sender = command.by ?? 'a cluster user';
-  if (recordedCommand.refused !== null)
-    return [createEntry(before, `Rejected \`${command.name}\` from ${sender}: ${recordedCommand.refused}`, 'warning')];
-  return [
-    createEntry(before, `Received \`${command.name}\` from ${sender}${describeCommandEffect(before, command, after)}`),
-  ];
+  if (recordedCommand.refused !== null) {
+    const text = `Rejected \`${command.name}\` from ${sender}: ${recordedCommand.refused}`;
+    return [createLogEntry(before, now, text, 'warning')];
+  }
+  const text = `Received \`${command.name}\` from ${sender}${describeCommandEffect(before, command, after)}`;
+  return [createLogEntry(before, now, text)];
 };
 
 const describeCommandEffect = (before: Rollout, { name }: RolloutCommand, after: Rollout): string => {
@@ -358,21 +319,13 @@ const describeCommandEffect = (before: Rollout, { name }: RolloutCommand, after:
   }
 };
 
-const describeApprovalRequest = (
-  before: Rollout,
-  after: Rollout,
-  createEntry: EntryFactory,
-): readonly JournalEntry[] => {
+const describeApprovalRequest = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
   if (!isAwaitingApproval(after) || isAwaitingApproval(before)) return [];
   const { approvers, timeoutMs } = after.plan.conduct.approval;
   const approversText = approvers.length === 0 ? 'any user who can send commands' : approvers.join(', ');
   const comment = after.plan.run.pullRequest === null ? '' : ' or comment `/canary resume`';
-  return [
-    createEntry(
-      after,
-      `Waiting for approval by ${approversText}, for up to ${formatDuration(timeoutMs)}. The analysis continues. To approve, run a job with \`command: resume\`${comment}`,
-    ),
-  ];
+  const text = `Waiting for approval by ${approversText}, for up to ${formatDuration(timeoutMs)}. The analysis continues. To approve, run a job with \`command: resume\`${comment}`;
+  return [createLogEntry(after, event.now, text)];
 };
 
 // --- workflows and Jobs -------------------------------------------------------
@@ -381,15 +334,17 @@ const describeApprovalRequest = (
  * Builds the log lines for status changes of workflow and Job checks. A failure is logged by the rollback that it
  * causes.
  */
-const describeCheckUpdates = (before: Rollout, after: Rollout, createEntry: EntryFactory): readonly JournalEntry[] =>
-  before.workflows === after.workflows
-    ? []
-    : (after.workflows ?? []).flatMap((check, index) => {
-        const update = describeCheckStatusChange(before.workflows?.[index], check);
-        return update === null
-          ? []
-          : [createEntry(after, `The ${describeCheckKind(check)} ${check.file} ${update.text}`, update.level)];
-      });
+const describeCheckUpdates = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
+  if (before.workflows === after.workflows) return [];
+  const entries: JournalEntry[] = [];
+  for (const [index, check] of (after.workflows ?? []).entries()) {
+    const update = describeCheckStatusChange(before.workflows?.[index], check);
+    if (update === null) continue;
+    const text = `The ${describeCheckKind(check)} ${check.file} ${update.text}`;
+    entries.push(createLogEntry(after, event.now, text, update.level));
+  }
+  return entries;
+};
 
 type CheckUpdate = Pick<JournalEntry, 'text'> & Partial<Pick<JournalEntry, 'level'>>;
 
@@ -397,7 +352,8 @@ const describeCheckStatusChange = (previous: RequestedCheck | undefined, check: 
   if (previous === undefined) return { text: 'is starting' };
   if (check.endedAt !== null && previous.endedAt === null) return describeCheckEnd(check);
   if (check.endedAt !== null) return null;
-  const [runUrl, why] = [check.run?.url ?? null, check.why];
+  const { why } = check;
+  const runUrl = check.run?.url ?? null;
   if (runUrl !== null && previous.run === null)
     return { text: `is running: ${runUrl}${why === null ? '' : ` (${why})`}` };
   if (isJobCheck(check) && check.state === 'started' && previous.state === 'asked') return { text: 'is running' };
@@ -428,6 +384,15 @@ const VERIFICATION_LEVEL_TEXT: Readonly<Record<VerificationLevel, string>> = {
   V2: 'programmed in the data plane',
   V3: 'confirmed by metrics',
   V4: 'confirmed by metrics',
+};
+
+const describeTrafficShift = ({ traffic: { wanted }, plan: { target } }: Rollout): string => {
+  if (hasMatchCohort(target) && wanted.cohort !== null)
+    return `Routing requests with ${describeCohort(wanted.cohort)} to the canary`;
+  if (wanted.mirror > 0) return `Mirroring ${formatWeight(wanted.mirror)} of requests to the canary`;
+  if (target.selectors === undefined) return `Setting canary weight to ${formatWeight(wanted.canary)}`;
+  if (wanted.canary === 0) return `Service ${target.service} still selects stable. The canary has no users yet`;
+  return `Switching the selector of Service ${target.service} to the canary. Open connections stay on stable`;
 };
 
 const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => string>>> = {
@@ -464,20 +429,21 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
     return needsCanaryScaleUp(rollout) ? `Scaling the canary to ${pods}` : `Checking that the canary has ${pods} ready`;
   },
   'end-cohort': () => 'The `match` step is over. Removing its rule from the route',
-  shift: ({ traffic, plan }) =>
-    hasMatchCohort(plan.target) && traffic.wanted.cohort !== null
-      ? `Routing requests with ${describeCohort(traffic.wanted.cohort)} to the canary`
-      : traffic.wanted.mirror > 0
-        ? `Mirroring ${formatWeight(traffic.wanted.mirror)} of requests to the canary`
-        : (describeSelectorSwitch(plan, traffic.wanted.canary) ??
-          `Setting canary weight to ${formatWeight(traffic.wanted.canary)}`),
-  bake: ({ traffic, plan, step, skipsSteps }) =>
-    `Canary weight is ${formatWeight(traffic.wanted.canary)} (${traffic.rung === null ? 'not verified' : VERIFICATION_LEVEL_TEXT[traffic.rung]}). ${skipsSteps ? 'Analysing the canary once before skipping the remaining steps' : `Holding for ${formatDuration(plan.steps[step]?.intervalMs ?? 0)}`}`,
+  shift: describeTrafficShift,
+  bake: ({ traffic, plan, step, skipsSteps }) => {
+    const verification = traffic.rung === null ? 'not verified' : VERIFICATION_LEVEL_TEXT[traffic.rung];
+    const weightText = `Canary weight is ${formatWeight(traffic.wanted.canary)} (${verification})`;
+    if (skipsSteps) return `${weightText}. Analysing the canary once before skipping the remaining steps`;
+    return `${weightText}. Holding for ${formatDuration(plan.steps[step]?.intervalMs ?? 0)}`;
+  },
   capacity: (rollout) => `${describeEndOfSteps(rollout)}. Checking that the canary has enough pods for all traffic`,
   'all-traffic': (rollout) => `Shifting ${formatAllTrafficPhrase(rollout)} to the canary`,
   commit: () => 'Promoting. Automatic rollback is no longer available',
-  'update-stable': ({ plan, traffic }) =>
-    `Updating stable Deployment ${plan.target.deployment}${isStableUpdatedInPlace(plan) ? ` in place, with the canary at ${formatWeight(traffic.wanted.canary)}` : ''}`,
+  'update-stable': ({ plan, traffic }) => {
+    const text = `Updating stable Deployment ${plan.target.deployment}`;
+    if (!isStableUpdatedInPlace(plan)) return text;
+    return `${text} in place, with the canary at ${formatWeight(traffic.wanted.canary)}`;
+  },
   'stable-ready': () => 'Waiting for stable to roll out',
   'without-canary': () => 'The canary has no ready pods. Shifting all traffic back to stable',
   'without-stable': ({ plan }) =>
@@ -488,10 +454,12 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
     observation?.stable?.isReleased === true
       ? `Reverting Deployment ${plan.target.deployment} to the old version`
       : `Waiting for Deployment ${plan.target.deployment} to be ready`,
-  'return-some': ({ undoes, plan, traffic, observation }) =>
-    isStableUpdatedInPlace(plan) && !undoes
-      ? `Stable is updated. Analysing it at ${formatWeight(ALL_TRAFFIC - traffic.wanted.canary)} of traffic`
-      : `Stable is ready${undoes && isStableOnOldVersion(plan, observation?.stable) ? ' and runs the old version' : ''}. Shifting ${formatWeight(ALL_TRAFFIC - traffic.wanted.canary)} of traffic back to it`,
+  'return-some': ({ undoes, plan, traffic, observation }) => {
+    const stableWeight = formatWeight(ALL_TRAFFIC - traffic.wanted.canary);
+    if (isStableUpdatedInPlace(plan) && !undoes) return `Stable is updated. Analysing it at ${stableWeight} of traffic`;
+    const versionText = undoes && isStableOnOldVersion(plan, observation?.stable) ? ' and runs the old version' : '';
+    return `Stable is ready${versionText}. Shifting ${stableWeight} of traffic back to it`;
+  },
   'return-all': () => 'Shifting all traffic back to stable',
   'keep-canary': ({ traffic }) =>
     traffic.wanted.canary === ALL_TRAFFIC
@@ -515,13 +483,6 @@ const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => strin
       ? `Resuming ${describeAutoscaler(plan)}`
       : `Restoring the replica limits of ${describeAutoscaler(plan)}`,
   unclaim: () => "Removing this rollout's annotations",
-};
-
-const describeSelectorSwitch = ({ target: { selectors, service } }: Plan, weight: number): string | null => {
-  if (selectors === undefined) return null;
-  return weight === 0
-    ? `Service ${service} still selects stable. The canary has no users yet`
-    : `Switching the selector of Service ${service} to the canary. Open connections stay on stable`;
 };
 
 const usesKedaScaledObject = ({ target }: Plan): boolean => target.autoscaler?.ref.kind === 'ScaledObject';

@@ -2,6 +2,7 @@ import { isBaselineStep, usesStableBaseline } from '../../analysis/baseline.ts';
 import { computeMinStepDuration, getMinRateWindowMs } from '../../analysis/query-windows.ts';
 import { hasCanaryUsers } from '../../model/cohort.ts';
 import { type Effect, type MetricState, RETRY_NEVER, type Rollout, type WriteIntent } from '../../model/rollout.ts';
+import type { SampleRequest } from '../../model/sample.ts';
 import type { MetricSpec } from '../../model/spec.ts';
 import { getStageFlags, hasStageFlag } from '../../model/stage-flags.ts';
 import type { Ms } from '../../util/units.ts';
@@ -22,7 +23,7 @@ import {
   needsCurrentWeightOnlyWindow,
 } from './scrapes.ts';
 import { getAutoscalerResizeDueTime, getReplicasForFullLoad } from './sizing.ts';
-import { findStageDefinition, isTerminalPhase } from './stage.ts';
+import { findStageDefinition, getStageChangeTime, isTerminalPhase } from './stage.ts';
 import { getEarliestAnalysisTime, isStepClockStopped, lacksEndOfStepSample } from './step-gate.ts';
 
 // Decides which effects a rollout needs at the moment: writes, polls, metric queries, saves and timers.
@@ -50,7 +51,9 @@ export const withDueEffects = (rollout: Rollout, now: Ms): Rollout => {
     scheduleMetricsQuery,
     scheduleWakeUpTimer,
   ];
-  return schedulers.reduce((current, schedule) => schedule(current, now), rollout);
+  let current = rollout;
+  for (const schedule of schedulers) current = schedule(current, now);
+  return current;
 };
 
 const addEffect = (
@@ -71,12 +74,9 @@ const hasOpenEffect = (rollout: Rollout, kind: Effect['kind']): boolean =>
  * rollback returns traffic, the save has its own retry delay, so that it never delays the rollback.
  */
 const getStateSaveDueTime = ({ stage, revision, savedRevision, savedAt }: Rollout): Ms => {
-  const retryAt = hasStageFlag(stage, 'rollsBackTraffic')
-    ? savedAt + SAVE_RETRY_MS
-    : stage.retryAt === RETRY_NEVER
-      ? 0
-      : stage.retryAt;
-  return Math.max(retryAt, savedRevision < revision ? 0 : savedAt + SAVE_INTERVAL_MS);
+  const dueAt = savedRevision < revision ? 0 : savedAt + SAVE_INTERVAL_MS;
+  if (hasStageFlag(stage, 'rollsBackTraffic')) return Math.max(dueAt, savedAt + SAVE_RETRY_MS);
+  return stage.retryAt === RETRY_NEVER ? dueAt : Math.max(dueAt, stage.retryAt);
 };
 
 const scheduleStateSave = (rollout: Rollout, now: Ms): Rollout => {
@@ -100,10 +100,10 @@ const scheduleStageWrite = (rollout: Rollout, now: Ms): Rollout => {
   return addEffect(recordWriteSent(rollout, intent, now), { kind: 'write', intent, lane, superseded: false }, now);
 };
 
-const scheduleAutoscalerResize = (rollout: Rollout, now: Ms): Rollout =>
-  now < getAutoscalerResizeDueTime(rollout) || hasOpenEffect(rollout, 'resize')
-    ? rollout
-    : addEffect(rollout, { kind: 'resize', replicas: getReplicasForFullLoad(rollout.plan) }, now);
+const scheduleAutoscalerResize = (rollout: Rollout, now: Ms): Rollout => {
+  if (now < getAutoscalerResizeDueTime(rollout) || hasOpenEffect(rollout, 'resize')) return rollout;
+  return addEffect(rollout, { kind: 'resize', replicas: getReplicasForFullLoad(rollout.plan) }, now);
+};
 
 /**
  * Records the timestamps that hold as soon as a write is sent, because the write may take effect whatever its response
@@ -135,45 +135,42 @@ const scheduleClusterPoll = (rollout: Rollout, now: Ms): Rollout => {
   if (hasOpenEffect(rollout, 'observe') || !needsClusterPoll(rollout) || now < getPollDueTime(rollout, now))
     return rollout;
   const depth = selectPollDepth(rollout, now);
-  return addEffect(
-    rollout,
-    {
-      kind: 'observe',
-      want: rollout.traffic.wanted,
-      stage: findStageDefinition(rollout)?.watchedStage(rollout) ?? null,
-      depth,
-    },
-    now,
-  );
+  const stage = findStageDefinition(rollout)?.watchedStage(rollout) ?? null;
+  return addEffect(rollout, { kind: 'observe', want: rollout.traffic.wanted, stage, depth }, now);
 };
 
-const scheduleSmokeTests = (rollout: Rollout, now: Ms): Rollout =>
-  rollout.stage.name !== 'smoke' ||
-  findSmokeTestResult(rollout) !== null ||
-  now < rollout.stage.retryAt ||
-  hasOpenEffect(rollout, 'smoke')
-    ? rollout
-    : addEffect(rollout, { kind: 'smoke' }, now);
+const scheduleSmokeTests = (rollout: Rollout, now: Ms): Rollout => {
+  if (rollout.stage.name !== 'smoke' || findSmokeTestResult(rollout) !== null) return rollout;
+  if (now < rollout.stage.retryAt || hasOpenEffect(rollout, 'smoke')) return rollout;
+  return addEffect(rollout, { kind: 'smoke' }, now);
+};
 
+/** Opens the next round of generated requests, or drops the open one if no more requests must be sent. */
 const scheduleLoadRound = (rollout: Rollout, now: Ms): Rollout => {
-  if (shouldSendLoad(rollout))
-    return hasOpenEffect(rollout, 'load')
-      ? rollout
-      : addEffect(rollout, { kind: 'load', share: computeCanaryLoadShare(rollout) }, now);
-  return hasOpenEffect(rollout, 'load')
-    ? { ...rollout, open: rollout.open.filter(({ kind }) => kind !== 'load') }
-    : rollout;
+  if (!shouldSendLoad(rollout)) return { ...rollout, open: rollout.open.filter(({ kind }) => kind !== 'load') };
+  if (hasOpenEffect(rollout, 'load')) return rollout;
+  return addEffect(rollout, { kind: 'load', share: computeCanaryLoadShare(rollout) }, now);
 };
 
 const scheduleWorkflowChecks = (rollout: Rollout, now: Ms): Rollout => {
-  const updatedRollout = withDueChecksRequested(rollout, now);
-  return listDueCheckRequests(updatedRollout, now).reduce(
-    (current, request) => addEffect(current, request, now),
-    updatedRollout,
-  );
+  let current = withDueChecksRequested(rollout, now);
+  for (const request of listDueCheckRequests(current, now)) current = addEffect(current, request, now);
+  return current;
+};
+
+const scheduleMetricsQuery = (rollout: Rollout, now: Ms): Rollout => {
+  if (hasOpenEffect(rollout, 'query')) return rollout;
+  const query = findDueMetricsQuery(rollout, now);
+  return query === null ? rollout : addEffect(rollout, { kind: 'query', ...query }, now);
 };
 
 // --- queries ----------------------------------------------------------------
+
+/** The time at which a metric must next be queried. */
+interface MetricDueTime {
+  readonly name: string;
+  readonly dueAt: Ms;
+}
 
 const getMetricDueTime = (rollout: Rollout, spec: MetricSpec, state: MetricState): Ms => {
   if (spec.kind !== 'measured')
@@ -185,87 +182,73 @@ const getMetricDueTime = (rollout: Rollout, spec: MetricSpec, state: MetricState
 };
 
 /** Returns, for each `query` metric, when to check which pods the provider has scraped at the new weight. */
-const listScrapeTimeQueryDueTimes = (rollout: Rollout): readonly (readonly [name: string, due: Ms])[] => {
-  const { verifiedAt } = rollout.stage;
-  if (
-    verifiedAt === null ||
-    !hasStageFlag(rollout.stage, 'hasConstantWeight') ||
-    rollout.observation === null ||
-    isBaselineStep(rollout)
-  )
-    return [];
-  return rollout.plan.metrics.flatMap((spec) => {
-    const state = rollout.metrics.find((metric) => metric.name === spec.name);
-    const isMeasured = spec.kind === 'measured' && state !== undefined && listBypassMetrics(rollout).length === 0;
-    return isMeasured ? [[spec.name, getScrapeTimeQueryDueTime(rollout, spec, state, verifiedAt)] as const] : [];
-  });
-};
-
-const listMetricDueTimes = (rollout: Rollout): readonly (readonly [name: string, due: Ms])[] => {
-  // Queries need a poll that lists the pods. Right after a takeover, there has been none.
-  const hasHadRequests = rollout.traffic.firstAt !== null || rollout.traffic.wanted.mirror > 0;
-  const canQuery = (hasHadRequests || isBaselineStep(rollout)) && rollout.observation !== null;
-  const bypassMetrics = listBypassMetrics(rollout);
-  if (!canQuery || (bypassMetrics.length === 0 && getStageFlags(rollout.stage).metrics === 'off')) return [];
-  return rollout.plan.metrics.flatMap((spec) => {
-    if (bypassMetrics.length > 0 && !bypassMetrics.includes(spec.name)) return [];
+const listScrapeTimeQueryDueTimes = (rollout: Rollout): readonly MetricDueTime[] => {
+  const { stage, observation } = rollout;
+  if (stage.verifiedAt === null || !hasStageFlag(stage, 'hasConstantWeight') || observation === null) return [];
+  if (isBaselineStep(rollout) || listBypassMetrics(rollout).length > 0) return [];
+  const dueTimes: MetricDueTime[] = [];
+  for (const spec of rollout.plan.metrics) {
     const state = rollout.metrics.find(({ name }) => name === spec.name);
-    if (state === undefined || (isBaselineStep(rollout) && !usesStableBaseline(rollout, spec))) return [];
-    const due =
-      bypassMetrics.length > 0
-        ? Math.max(state.nextAt, getBypassQueryDueTime(rollout))
-        : getMetricDueTime(rollout, spec, state);
-    return [[spec.name, due] as const];
-  });
+    if (spec.kind !== 'measured' || state === undefined) continue;
+    dueTimes.push({ name: spec.name, dueAt: getScrapeTimeQueryDueTime(rollout, spec, state, stage.verifiedAt) });
+  }
+  return dueTimes;
 };
 
-const scheduleScrapeTimeQuery = (rollout: Rollout, now: Ms): Rollout => {
-  const metrics = listScrapeTimeQueryDueTimes(rollout).flatMap(([name, due]) => (due <= now ? [name] : []));
-  const { minWindowMs } = rollout.plan.timings;
-  return metrics.length === 0
-    ? rollout
-    : addEffect(
-        rollout,
-        {
-          kind: 'query',
-          metrics,
-          windowMs: minWindowMs,
-          from: getScrapeTimeQueryRangeStart(rollout, now),
-          points: true,
-        },
-        now,
-      );
+const listMetricDueTimes = (rollout: Rollout): readonly MetricDueTime[] => {
+  // Queries need a poll that lists the pods. Right after a takeover, there has been none.
+  if (rollout.observation === null) return [];
+  const hasHadRequests = rollout.traffic.firstAt !== null || rollout.traffic.wanted.mirror > 0;
+  if (!hasHadRequests && !isBaselineStep(rollout)) return [];
+  const bypassMetrics = listBypassMetrics(rollout);
+  if (bypassMetrics.length === 0 && getStageFlags(rollout.stage).metrics === 'off') return [];
+
+  const dueTimes: MetricDueTime[] = [];
+  for (const spec of rollout.plan.metrics) {
+    const state = rollout.metrics.find(({ name }) => name === spec.name);
+    if (state === undefined || (isBaselineStep(rollout) && !usesStableBaseline(rollout, spec))) continue;
+    if (bypassMetrics.length === 0) dueTimes.push({ name: spec.name, dueAt: getMetricDueTime(rollout, spec, state) });
+    else if (bypassMetrics.includes(spec.name))
+      dueTimes.push({ name: spec.name, dueAt: Math.max(state.nextAt, getBypassQueryDueTime(rollout)) });
+  }
+  return dueTimes;
 };
 
-const scheduleMetricsQuery = (rollout: Rollout, now: Ms): Rollout => {
-  const metrics = listMetricDueTimes(rollout).flatMap(([name, due]) => (due <= now ? [name] : []));
-  if (hasOpenEffect(rollout, 'query')) return rollout;
+/** Lists every time at which a query for a metric's values, or for its scrape times, is due. */
+export const listQueryWakeUpTimes = (rollout: Rollout): readonly Ms[] =>
+  [...listMetricDueTimes(rollout), ...listScrapeTimeQueryDueTimes(rollout)].map(({ dueAt }) => dueAt);
+
+const selectDueMetrics = (dueTimes: readonly MetricDueTime[], now: Ms): readonly string[] =>
+  dueTimes.filter(({ dueAt }) => dueAt <= now).map(({ name }) => name);
+
+const findDueScrapeTimeQuery = (rollout: Rollout, now: Ms): SampleRequest | null => {
+  const metrics = selectDueMetrics(listScrapeTimeQueryDueTimes(rollout), now);
+  if (metrics.length === 0) return null;
   const { minWindowMs } = rollout.plan.timings;
-  if (metrics.length === 0) return scheduleScrapeTimeQuery(rollout, now);
+  return { metrics, windowMs: minWindowMs, from: getScrapeTimeQueryRangeStart(rollout, now), points: true };
+};
+
+/** Returns the query to send now, or null if none is due. A metric's values take priority over its scrape times. */
+export const findDueMetricsQuery = (rollout: Rollout, now: Ms): SampleRequest | null => {
+  const metrics = selectDueMetrics(listMetricDueTimes(rollout), now);
+  if (metrics.length === 0) return findDueScrapeTimeQuery(rollout, now);
+  const { minWindowMs } = rollout.plan.timings;
   if (listBypassMetrics(rollout).length > 0)
-    return addEffect(
-      rollout,
-      { kind: 'query', metrics, windowMs: minWindowMs, from: getBypassQueryRangeStart(rollout, now) },
-      now,
-    );
+    return { metrics, windowMs: minWindowMs, from: getBypassQueryRangeStart(rollout, now) };
   if (shouldReadDrainCounters(rollout))
-    return addEffect(
-      rollout,
-      { kind: 'query', metrics, windowMs: minWindowMs, from: getDrainQueryRangeStart(rollout) },
-      now,
-    );
+    return { metrics, windowMs: minWindowMs, from: getDrainQueryRangeStart(rollout) };
+
   const interval = rollout.step >= 0 ? getCurrentPlannedStep(rollout).intervalMs : minWindowMs;
   const weightAgeMs = now - (rollout.stage.verifiedAt ?? now);
-  const shortestWindowMs = rollout.plan.metrics.some(
+  const needsCurrentWeightOnly = rollout.plan.metrics.some(
     (spec) => metrics.includes(spec.name) && needsCurrentWeightOnlyWindow(rollout, spec),
-  )
-    ? 0
-    : getMinRateWindowMs(rollout.plan);
+  );
+  const shortestWindowMs = needsCurrentWeightOnly ? 0 : getMinRateWindowMs(rollout.plan);
   const windowMs = Math.min(Math.max(weightAgeMs, shortestWindowMs), Math.max(interval, minWindowMs));
   const sampleTimes = rollout.metrics
     .filter(({ name }) => metrics.includes(name))
     .map(({ sampledAt }) => sampledAt ?? rollout.stage.since);
-  return addEffect(rollout, { kind: 'query', metrics, windowMs, from: Math.min(...sampleTimes) - minWindowMs }, now);
+  return { metrics, windowMs, from: Math.min(...sampleTimes) - minWindowMs };
 };
 
 // --- the timer --------------------------------------------------------------
@@ -275,46 +258,42 @@ const scheduleMetricsQuery = (rollout: Rollout, now: Ms): Rollout => {
  * other event.
  */
 const listWakeUpTimes = (rollout: Rollout, now: Ms): readonly Ms[] => {
-  const { stage, plan } = rollout;
-  const { timings } = plan;
-  const noDataDeadlines = rollout.metrics.flatMap(({ noDataSince }) =>
-    noDataSince === null ? [] : [noDataSince + timings.noDataMs, noDataSince + timings.minWindowMs],
-  );
-  return [
+  const { stage, plan, paused, approval } = rollout;
+  const { timings, conduct } = plan;
+  const stageTimeoutMs = findStageDefinition(rollout)?.deadlineMs(plan) ?? 0;
+  const changedAt = getStageChangeTime(stage);
+  const verifiedAt = stage.verifiedAt ?? stage.since;
+  const times = [
     rollout.startedAt + rollout.leftMs + timings.timeoutMs,
-    rollout.paused === null ? Number.POSITIVE_INFINITY : rollout.paused.since + plan.conduct.holdMs,
-    rollout.approval === null ? Number.POSITIVE_INFINITY : rollout.approval.since + plan.conduct.approval.timeoutMs,
-    stage.since + (findStageDefinition(rollout)?.deadlineMs(plan) ?? 0),
-    (stage.write.kind === 'done' ? stage.write.at : stage.since) +
-      (findStageDefinition(rollout)?.deadlineMs(plan) ?? 0),
+    stage.since + stageTimeoutMs,
+    changedAt + stageTimeoutMs,
     stage.retryAt,
+    stage.since + timings.settleMs,
+    changedAt + timings.settleMs,
+    stage.since + timings.standMs,
+    verifiedAt + timings.returnMs,
+    verifiedAt + computeMinStepDuration(plan, 'return'),
+    getDrainDeadline(rollout),
     getAutoscalerResizeDueTime(rollout),
     ...listCheckWakeUpTimes(rollout),
-    hasOpenEffect(rollout, 'save') ? Number.POSITIVE_INFINITY : getStateSaveDueTime(rollout),
-    needsClusterPoll(rollout) && !hasOpenEffect(rollout, 'observe')
-      ? getPollDueTime(rollout, now)
-      : Number.POSITIVE_INFINITY,
-    ...(hasOpenEffect(rollout, 'query')
-      ? []
-      : [...listMetricDueTimes(rollout), ...listScrapeTimeQueryDueTimes(rollout)].map(([, due]) => due)),
-    ...(hasStageFlag(stage, 'holdsStep')
-      ? [
-          // A paused step, or one without metric data, needs no timer for its end, because its clock is stopped.
-          isStepClockStopped(rollout)
-            ? Number.POSITIVE_INFINITY
-            : now + getCurrentPlannedStep(rollout).intervalMs - stage.heldMs,
-          getEarliestAnalysisTime(rollout) + timings.noDataMs,
-        ]
-      : []),
-    ...noDataDeadlines,
-    stage.since + timings.settleMs,
-    stage.since + timings.standMs,
-    ...(rollout.checks ? [now + timings.minWindowMs] : []),
-    (stage.write.kind === 'done' ? stage.write.at : stage.since) + timings.settleMs,
-    getDrainDeadline(rollout),
-    (stage.verifiedAt ?? stage.since) + timings.returnMs,
-    (stage.verifiedAt ?? stage.since) + computeMinStepDuration(plan, 'return'),
   ];
+  if (paused !== null) times.push(paused.since + conduct.holdMs);
+  if (approval !== null) times.push(approval.since + conduct.approval.timeoutMs);
+  if (rollout.checks) times.push(now + timings.minWindowMs);
+
+  if (!hasOpenEffect(rollout, 'save')) times.push(getStateSaveDueTime(rollout));
+  if (!hasOpenEffect(rollout, 'observe') && needsClusterPoll(rollout)) times.push(getPollDueTime(rollout, now));
+  if (!hasOpenEffect(rollout, 'query')) times.push(...listQueryWakeUpTimes(rollout));
+
+  if (hasStageFlag(stage, 'holdsStep')) {
+    // A paused step, or one without metric data, needs no timer for its end, because its clock is stopped.
+    if (!isStepClockStopped(rollout)) times.push(now + getCurrentPlannedStep(rollout).intervalMs - stage.heldMs);
+    times.push(getEarliestAnalysisTime(rollout) + timings.noDataMs);
+  }
+  for (const { noDataSince } of rollout.metrics) {
+    if (noDataSince !== null) times.push(noDataSince + timings.noDataMs, noDataSince + timings.minWindowMs);
+  }
+  return times;
 };
 
 const scheduleWakeUpTimer = (rollout: Rollout, now: Ms): Rollout => {
@@ -322,9 +301,8 @@ const scheduleWakeUpTimer = (rollout: Rollout, now: Ms): Rollout => {
   if (!Number.isFinite(at)) return rollout;
   const isSet = rollout.open.some((effect) => effect.kind === 'wake' && effect.at === at);
   const keptEffects = rollout.open.filter((effect) => effect.kind !== 'wake' || effect.at === at);
-  return isSet
-    ? { ...rollout, open: keptEffects }
-    : addEffect({ ...rollout, open: keptEffects }, { kind: 'wake', at }, now);
+  if (isSet) return { ...rollout, open: keptEffects };
+  return addEffect({ ...rollout, open: keptEffects }, { kind: 'wake', at }, now);
 };
 
 // The functions below decide when the cluster is polled, and how much of it is read.
@@ -348,7 +326,9 @@ const getPollIntervalMs = (rollout: Rollout, now: Ms): Ms => {
   const age = now - stage.since;
   if (age < 30_000 && hasStageFlag(stage, 'isTrafficReturn') && stage.verifiedAt !== null) return 500;
   if (age < 1_000 && hasStageFlag(stage, 'pollsQuicklyAtStart')) return 100;
-  return age < 5_000 ? 200 : age < 30_000 ? 500 : age < 60_000 ? 2_000 : 5_000;
+  if (age < 5_000) return 200;
+  if (age < 30_000) return 500;
+  return age < 60_000 ? 2_000 : 5_000;
 };
 
 /**
@@ -357,7 +337,7 @@ const getPollIntervalMs = (rollout: Rollout, now: Ms): Ms => {
  * last second, so that the next stage starts from fresh data.
  */
 const getSettlingPollIntervalMs = ({ stage, lookedAt, plan: { timings } }: Rollout): Ms => {
-  const from = stage.write.kind === 'done' ? stage.write.at : stage.since;
+  const from = getStageChangeTime(stage);
   const leftMs = from + (stage.name === 'settle' ? timings.standMs : timings.settleMs) - lookedAt;
   return lookedAt - from < 1_000 ? 1_000 : Math.max(1_000, Math.min(timings.observeMs, leftMs - 900));
 };
@@ -375,16 +355,15 @@ const needsFullPollForBackend = ({ stage, observation }: Rollout): boolean =>
 const hasSuspectedCounterReset = ({ metrics }: Rollout): boolean => metrics.some(({ doubts }) => doubts.length > 0);
 
 const getPollDueTime = (rollout: Rollout, now: Ms): Ms => {
-  const changedAt = rollout.stage.write.kind === 'done' ? rollout.stage.write.at : rollout.stage.since;
+  const changedAt = getStageChangeTime(rollout.stage);
   const isChangeExpected = !hasStageFlag(rollout.stage, 'holdsStep') || rollout.stage.write.kind === 'done';
   const isFirstPollAfterChange =
     findFreshObservation(rollout) === null && rollout.lookedAt <= changedAt && isChangeExpected;
   const settledAt = rollout.stage.since + rollout.plan.timings.standMs;
   // The `settle` stage ends with the first poll after its wait, so that poll is sent at once.
   const isFinalSettlePoll = rollout.stage.name === 'settle' && now >= settledAt && rollout.lookedAt <= settledAt;
-  return isFirstPollAfterChange || isFinalSettlePoll || needsFinalPodPoll(rollout)
-    ? now
-    : rollout.lookedAt + getPollIntervalMs(rollout, now);
+  if (isFirstPollAfterChange || isFinalSettlePoll || needsFinalPodPoll(rollout)) return now;
+  return rollout.lookedAt + getPollIntervalMs(rollout, now);
 };
 
 const selectPollDepth = (rollout: Rollout, now: Ms): Extract<Effect, { kind: 'observe' }>['depth'] => {
@@ -394,5 +373,6 @@ const selectPollDepth = (rollout: Rollout, now: Ms): Extract<Effect, { kind: 'ob
     isPodPollDue(rollout, now) ||
     hasStageFlag(stage, 'readsPods') ||
     (hasStageFlag(stage, 'readsPodsIfSplitByPods') && rollout.plan.abilities.unit === 'pods');
-  return needsPods ? 'pods' : hasStageFlag(stage, 'holdsStep') && !needsFullPollForBackend(rollout) ? 'light' : 'full';
+  if (needsPods) return 'pods';
+  return hasStageFlag(stage, 'holdsStep') && !needsFullPollForBackend(rollout) ? 'light' : 'full';
 };

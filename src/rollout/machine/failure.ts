@@ -38,21 +38,21 @@ const createFailureReason = (code: ReasonCode, text: string, metric: string | nu
 export const findRolloutFailure = (rollout: Rollout, now: Ms): Reason | null => {
   const definition = findStageDefinition(rollout);
   if (definition === null) return null;
-  const isForward = rollout.phase !== 'rolling-back' && rollout.committedAt === null;
+  if (rollout.phase === 'rolling-back') return checkStageFailure(rollout, definition, now);
+  if (rollout.committedAt === null) {
+    const interruption =
+      checkRolloutTimeout(rollout, now) ??
+      checkHoldExpired(rollout, now) ??
+      checkApprovalTimeout(rollout, now) ??
+      checkExternalChanges(rollout);
+    if (interruption !== null) return interruption;
+  }
   return (
-    (isForward
-      ? (checkRolloutTimeout(rollout, now) ??
-        checkHoldExpired(rollout, now) ??
-        checkApprovalTimeout(rollout, now) ??
-        checkExternalChanges(rollout))
-      : null) ??
-    (rollout.phase === 'rolling-back'
-      ? null
-      : (checkVersionHealth(rollout) ??
-        checkSmokeTestResult(rollout) ??
-        checkLoadFailure(rollout, now) ??
-        checkAnalysisVerdict(rollout, now) ??
-        findCheckFailureReason(rollout, now))) ??
+    checkVersionHealth(rollout) ??
+    checkSmokeTestResult(rollout) ??
+    checkLoadFailure(rollout, now) ??
+    checkAnalysisVerdict(rollout, now) ??
+    findCheckFailureReason(rollout, now) ??
     checkStageFailure(rollout, definition, now)
   );
 };
@@ -60,9 +60,8 @@ export const findRolloutFailure = (rollout: Rollout, now: Ms): Reason | null => 
 const checkRolloutTimeout = (rollout: Rollout, now: Ms): Reason | null => {
   const { timeoutMs } = rollout.plan.timings;
   // Time spent paused between jobs does not count, because `hold` limits it.
-  return now - rollout.startedAt - rollout.leftMs < timeoutMs
-    ? null
-    : createFailureReason('timeout', `The rollout exceeded its timeout of ${formatDuration(timeoutMs)}`);
+  if (now - rollout.startedAt - rollout.leftMs < timeoutMs) return null;
+  return createFailureReason('timeout', `The rollout exceeded its timeout of ${formatDuration(timeoutMs)}`);
 };
 
 /**
@@ -194,12 +193,12 @@ const checkServiceEndpoints = (
   if (!hasStageFlag(stage, 'holdsStep') || verification?.kind !== 'pending' || verification.taken !== true) return null;
   // A light poll does not show which Service is missing. A full poll follows at once.
   if (canary?.endpoints === null) return null;
-  return stable?.endpoints === 0
-    ? createFailureReason('stable-changed', `Service ${service ?? ''} no longer selects any stable pod`)
-    : createFailureReason(
-        'weight-not-confirmed',
-        `The router has not applied the route. Still waiting for ${verification.waitingFor}`,
-      );
+  if (stable?.endpoints === 0)
+    return createFailureReason('stable-changed', `Service ${service ?? ''} no longer selects any stable pod`);
+  return createFailureReason(
+    'weight-not-confirmed',
+    `The router has not applied the route. Still waiting for ${verification.waitingFor}`,
+  );
 };
 
 const checkAnalysisVerdict = (rollout: Rollout, now: Ms): Reason | null => {
@@ -267,9 +266,8 @@ const checkStageFailure = (rollout: Rollout, definition: StageDefinition, now: M
   const timeoutMs = getStageTimeoutMs(rollout, definition);
   if (now - getStageTimeoutStart(rollout) < timeoutMs) return null;
   const waitingFor = definition.waitingFor(rollout, now);
+  if (waitingFor === null) return null;
   const code =
     stage.troubleCode === 'cluster-unreachable' ? stage.troubleCode : getStageTimeoutReasonCode(rollout, definition);
-  return waitingFor === null
-    ? null
-    : createFailureReason(code, `Timed out after ${formatDuration(timeoutMs)} waiting for ${waitingFor}`);
+  return createFailureReason(code, `Timed out after ${formatDuration(timeoutMs)} waiting for ${waitingFor}`);
 };

@@ -30,9 +30,7 @@ export const findUntilGateProblem = (until: Until | null, { plan, step, committe
   if (until.kind === 'promotion') return findUntilPromotionProblem(plan);
   const remainingWeights = plan.steps.slice(step + 1).map(({ asked }) => asked);
   if (remainingWeights.includes(until.weight)) return null;
-  const choices = [
-    ...remainingWeights.map(formatWeight),
-    ...(findUntilPromotionProblem(plan) === null ? ['`promotion`'] : []),
-  ];
+  const choices = remainingWeights.map(formatWeight);
+  if (findUntilPromotionProblem(plan) === null) choices.push('`promotion`');
   return `\`until: ${formatWeight(until.weight)}\` does not match a remaining step. Remaining: ${joinWithAnd(choices)}`;
 };

@@ -76,6 +76,11 @@ const MIN_POLL_INTERVAL_MS: Ms = 5_000;
 /** The weights that apply if the user configures none. */
 export const DEFAULT_WEIGHTS = [500, 1_000, 2_000, 5_000, 8_000] as const;
 
+interface StepsWithFindings {
+  readonly steps: readonly PlannedStep[];
+  readonly findings: readonly Finding[];
+}
+
 export interface PlanWithFindings {
   readonly plan: Plan;
   readonly findings: readonly Finding[];
@@ -86,13 +91,7 @@ export interface PlanWithFindings {
  * example because there are too few pods.
  */
 export const buildRolloutPlan = (spec: Spec, inputs: PlanInputs): Result<PlanWithFindings, Finding> => {
-  const steps =
-    inputs.abilities.unit === 'pods'
-      ? planReplicaSteps(spec, inputs)
-      : ok({
-          steps: planWeightedSteps(spec, inputs).map((step) => withConfiguredCanarySize(step, spec)),
-          findings: [],
-        });
+  const steps = planRolloutSteps(spec, inputs);
   if (!steps.ok) return steps;
   const comparisonFinding = checkStableHasTrafficToCompare(
     spec.steps,
@@ -179,6 +178,12 @@ export const roundToRouterWeight = (weight: BasisPoints, granularity: BasisPoint
   return weight >= ALL_TRAFFIC ? ALL_TRAFFIC : Math.min(Math.max(nearest, granularity), ALL_TRAFFIC - granularity);
 };
 
+const planRolloutSteps = (spec: Spec, inputs: PlanInputs): Result<StepsWithFindings, Finding> => {
+  if (inputs.abilities.unit === 'pods') return planReplicaSteps(spec, inputs);
+  const steps = planWeightedSteps(spec, inputs).map((step) => withConfiguredCanarySize(step, spec));
+  return ok({ steps, findings: [] });
+};
+
 const planWeightedSteps = (spec: Spec, { stableReplicas, abilities }: PlanInputs): readonly PlannedStep[] => {
   const countPodsForShare = (share: BasisPoints): number =>
     Math.max(1, Math.ceil((share / ALL_TRAFFIC) * stableReplicas));
@@ -197,18 +202,17 @@ const planWeightedSteps = (spec: Spec, { stableReplicas, abilities }: PlanInputs
     return hasCohort && weight === 0 ? { ...step, match: true } : step;
   });
   const { mirror } = spec;
+  if (mirror === undefined) return steps;
   const firstWeightedIndex = steps.findIndex(({ weight }) => weight > 0);
   const { intervalMs } = steps[firstWeightedIndex] ?? { intervalMs: MIN_POLL_INTERVAL_MS };
-  return mirror === undefined
-    ? steps
-    : steps.toSpliced(hasCohort ? 0 : firstWeightedIndex, 0, {
-        asked: 0,
-        weight: 0,
-        intervalMs,
-        canaryReplicas: countPodsForShare(mirror),
-        approval: false,
-        mirror,
-      });
+  return steps.toSpliced(hasCohort ? 0 : firstWeightedIndex, 0, {
+    asked: 0,
+    weight: 0,
+    intervalMs,
+    canaryReplicas: countPodsForShare(mirror),
+    approval: false,
+    mirror,
+  });
 };
 
 /**
@@ -230,13 +234,11 @@ const checkFixedCanarySize = ({ steps, stableReplicas }: Plan): readonly Finding
   return [createFinding('canary-undersized', 'canary-replicas', message, 'Raise it, or use `min-canary-replicas`')];
 };
 
-type ReplicaPlan = { readonly steps: readonly PlannedStep[]; readonly findings: readonly Finding[] };
-
 /**
  * Plans the steps for `route: replicas`. Steps that need the same number of pods are merged, and default weights above
  * 50% are left out.
  */
-const planReplicaSteps = (spec: Spec, { stableReplicas }: PlanInputs): Result<ReplicaPlan, Finding> => {
+const planReplicaSteps = (spec: Spec, { stableReplicas }: PlanInputs): Result<StepsWithFindings, Finding> => {
   const isDefault = JSON.stringify(spec.steps.map(({ weight }) => weight)) === JSON.stringify(DEFAULT_WEIGHTS);
   const configuredSteps: readonly StepSpec[] = isDefault
     ? spec.steps.filter(({ weight }) => DEFAULT_REPLICA_WEIGHTS.includes(weight))

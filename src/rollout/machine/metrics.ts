@@ -72,18 +72,12 @@ export const recordMetricSamples = (
       dropped,
     };
   });
-  const updatedRollout = withCounterDecreaseWarning(
-    withFasterDirectScrapes(
-      {
-        ...withAssumptionWarnings(withProviderLagWarning(rollout), samples, now),
-        metrics: results.map(({ metric }) => metric),
-      },
-      samples,
-      queriedAt,
-      now,
-    ),
-    results.flatMap(({ dropped }) => dropped),
-  );
+
+  let updatedRollout = withAssumptionWarnings(withProviderLagWarning(rollout), samples, now);
+  updatedRollout = { ...updatedRollout, metrics: results.map(({ metric }) => metric) };
+  updatedRollout = withFasterDirectScrapes(updatedRollout, samples, queriedAt, now);
+  const podsWithDecreasedCounters = results.flatMap(({ dropped }) => dropped);
+  updatedRollout = withCounterDecreaseWarning(updatedRollout, podsWithDecreasedCounters);
   const metrics = computeMetricVerdicts(updatedRollout).map((metric) =>
     recordDryRunFailure(updatedRollout, metric, now),
   );
@@ -114,23 +108,22 @@ const warnOfLargeBursts = (rollout: Rollout): Rollout => {
 
 const SHORTENED_RANGE_NOTE =
   'its range overlaps an earlier canary, so only data since the start of this rollout is used';
-
-const listSampleAssumptions = (sample: Sample): readonly string[] => {
-  const usedSample = sample.arm === 'canary' ? preferShortenedRangeSample(sample) : sample;
-  if (usedSample?.kind !== 'value') return [];
-  return [
-    ...(usedSample === sample ? [] : [SHORTENED_RANGE_NOTE]),
-    ...(usedSample.assumed === undefined ? [] : [usedSample.assumed]),
-  ];
-};
-
 const PRORATED_MIN_NOTE = 'the canary has had traffic for only part of the `rate` range, so `min` is prorated';
 
-const describeProratedMin = (rollout: Rollout, sample: Sample, now: Ms): readonly string[] => {
+const listSampleAssumptions = (rollout: Rollout, sample: Sample, now: Ms): readonly string[] => {
+  const usedSample = sample.arm === 'canary' ? preferShortenedRangeSample(sample) : sample;
+  if (usedSample?.kind !== 'value') return [];
+  const isRangeShortened = usedSample !== sample;
+  const assumptions: string[] = [];
+  if (isRangeShortened) assumptions.push(SHORTENED_RANGE_NOTE);
+  if (usedSample.assumed !== undefined) assumptions.push(usedSample.assumed);
   const spec = rollout.plan.metrics.find(({ name }) => name === sample.metric);
-  const usedSample = preferShortenedRangeSample(sample);
-  if (sample.arm !== 'canary' || spec?.kind !== 'measured' || usedSample?.kind !== 'value') return [];
-  return meetsProratedMinimum(rollout, spec, usedSample.value, usedSample !== sample, now) ? [PRORATED_MIN_NOTE] : [];
+  const isMinProrated =
+    sample.arm === 'canary' &&
+    spec?.kind === 'measured' &&
+    meetsProratedMinimum(rollout, spec, usedSample.value, isRangeShortened, now);
+  if (isMinProrated) assumptions.push(PRORATED_MIN_NOTE);
+  return assumptions;
 };
 
 /**
@@ -140,9 +133,7 @@ const withAssumptionWarnings = (rollout: Rollout, samples: readonly Sample[], no
   const texts = samples
     .filter(({ arm }) => arm === getVersionUnderTest(rollout))
     .flatMap((sample) =>
-      [...listSampleAssumptions(sample), ...describeProratedMin(rollout, sample, now)].map(
-        (text) => `Metric "${sample.metric}": ${text}`,
-      ),
+      listSampleAssumptions(rollout, sample, now).map((text) => `Metric "${sample.metric}": ${text}`),
     );
   const newWarnings = texts.filter((text) => !rollout.warnings.includes(text));
   return newWarnings.length === 0 ? rollout : { ...rollout, warnings: [...rollout.warnings, ...newWarnings] };
@@ -203,7 +194,7 @@ const getQueryIntervalMs = (rollout: Rollout, spec: MetricSpec, now: Ms): Ms => 
  * the plan, because pods may stop responding and another job may have other RBAC permissions.
  */
 const withFasterDirectScrapes = (rollout: Rollout, samples: readonly Sample[], queriedAt: Ms, now: Ms): Rollout => {
-  const names = samples.flatMap(({ metric, isAhead }) => (isAhead === true ? [metric] : []));
+  const names = samples.filter(({ isAhead }) => isAhead === true).map(({ metric }) => metric);
   if (names.length === 0 || getRetryAfterMs(samples) > 0) return rollout;
   const nextQueryAt = computeNextQueryTime(
     getDirectScrapeInterval(rollout, isWeightRecentlySet(rollout, now)),
@@ -231,12 +222,12 @@ const computeMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
   if (isCountingCohortTraffic(rollout)) return metrics.map((state) => analyseCohort(findMetricSpec(state), state));
   if (isBaselineStep(rollout)) return metrics.map(withBaselineVerdict);
   const subject = getVersionUnderTest(rollout);
-  const inputs = metrics.flatMap((state): readonly MetricInput[] => {
+  const inputs: MetricInput[] = [];
+  for (const state of metrics) {
     const spec = findMetricSpec(state);
-    return spec === undefined || spec.kind === 'measured' || state.subject !== subject
-      ? []
-      : [{ spec, state, isQuiet: isLowTrafficStep(rollout, state) }];
-  });
+    if (spec === undefined || spec.kind === 'measured' || state.subject !== subject) continue;
+    inputs.push({ spec, state, isQuiet: isLowTrafficStep(rollout, state) });
+  }
   const verdicts = analyseMetrics(inputs, {
     judgement: plan.judgement,
     subject,
@@ -248,7 +239,8 @@ const computeMetricVerdicts = (rollout: Rollout): readonly MetricState[] => {
   });
   const byName = new Map(inputs.map(({ spec }, index) => [spec.name, verdicts[index]]));
   return metrics.map((metric) => {
-    const [spec, verdict] = [findMetricSpec(metric), byName.get(metric.name)];
+    const spec = findMetricSpec(metric);
+    const verdict = byName.get(metric.name);
     if (spec === undefined || spec.kind === 'measured' || verdict === undefined) return metric;
     const withErrors = applyUncountedErrorsToVerdict(rollout, spec, metric, verdict);
     return { ...metric, verdict: applyPresetSignals(rollout, spec, metric, withErrors) };
@@ -272,12 +264,11 @@ const selectSampleToAnalyse = (
   spec: MeasuredSpec,
   sample: Sample | undefined,
   reference: number | null,
-): Sample | undefined =>
-  sample?.arm === 'stable' &&
-  sample.kind === 'value' &&
-  checkValueAgainstThresholds(spec, sample.value, reference).kind !== 'failed'
-    ? sample
-    : preferShortenedRangeSample(sample);
+): Sample | undefined => {
+  const isStableValue = sample?.arm === 'stable' && sample.kind === 'value';
+  if (isStableValue && checkValueAgainstThresholds(spec, sample.value, reference).kind !== 'failed') return sample;
+  return preferShortenedRangeSample(sample);
+};
 
 const recordQueryMeasurement = (
   rollout: Rollout,
@@ -317,11 +308,9 @@ const recordQueryMeasurement = (
     isFailed && subject === 'stable' && !isRangeShortened ? explainInheritedBreach(rollout, spec, now) : null;
   if (inheritedFailure !== null) return markMetricWithoutData(rollout, { ...metric, value }, inheritedFailure, now);
   const newFailures = Number(isFailed);
-  const [measurements, failed, failedInAll] = [
-    metric.measurements + 1,
-    metric.failed + newFailures,
-    metric.failedInAll + newFailures,
-  ];
+  const measurements = metric.measurements + 1;
+  const failed = metric.failed + newFailures;
+  const failedInAll = metric.failedInAll + newFailures;
   const verdict = analyseThresholdMetric(spec, {
     measurements,
     failed,

@@ -22,10 +22,10 @@ export const withPodPollDue = (rollout: Rollout): Rollout =>
 export const recordObservedPods = (rollout: Rollout, { health, ...observation }: Observation): Rollout => {
   const updatedRollout = { ...rollout, observation };
   if (!isPodAnalysisActive(rollout)) return updatedRollout;
-  if (health === undefined)
-    return observation.canary?.ready === rollout.observation?.canary?.ready
-      ? updatedRollout
-      : withPodPollDue(updatedRollout);
+  if (health === undefined) {
+    const hasReadyCountChanged = observation.canary?.ready !== rollout.observation?.canary?.ready;
+    return hasReadyCountChanged ? withPodPollDue(updatedRollout) : updatedRollout;
+  }
   const share = rollout.traffic.wanted.canary / ALL_TRAFFIC;
   return {
     ...updatedRollout,

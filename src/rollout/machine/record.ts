@@ -4,6 +4,7 @@ import type { SmokeOutcome } from '../../model/checks.ts';
 import { hasCanaryUsers } from '../../model/cohort.ts';
 import {
   type Effect,
+  type Observation,
   RETRY_NEVER,
   type Rollout,
   type RolloutEvent,
@@ -57,12 +58,7 @@ export const recordRolloutEvent = (rollout: Rollout, event: RolloutEvent): Rollo
 const recordEffectResult = (rollout: Rollout, effect: Effect, event: EffectResultEvent): Rollout => {
   switch (event.kind) {
     case 'observed':
-      return withLingeringPodsWarning(
-        repeatWriteIfUndone(
-          clearPollError(withMinReplicasForLoad(recordClusterPoll(rollout, event.observation, event.now), event.now)),
-          event.now,
-        ),
-      );
+      return recordClusterPoll(rollout, event.observation, event.now);
     case 'observe-failed':
       return {
         ...rollout,
@@ -73,9 +69,8 @@ const recordEffectResult = (rollout: Rollout, effect: Effect, event: EffectResul
       if (effect.kind === 'resize') return recordAutoscalerResize(rollout, effect.replicas, event.outcome, event.now);
       return effect.kind === 'write' ? recordWriteOutcome(rollout, effect, event.outcome, event.now) : rollout;
     case 'acknowledged':
-      return effect.kind === 'acknowledge' && event.done
-        ? markCommandAcknowledged(rollout, effect.command.raw)
-        : rollout;
+      if (effect.kind !== 'acknowledge' || !event.done) return rollout;
+      return markCommandAcknowledged(rollout, effect.command.raw);
     case 'saved':
       return { ...rollout, savedRevision: Math.max(rollout.savedRevision, event.revision), savedAt: event.now };
     case 'save-failed':
@@ -94,9 +89,9 @@ const recordEffectResult = (rollout: Rollout, effect: Effect, event: EffectResul
       if (listBypassMetrics(rollout).length > 0) return recordBypassTraffic(rollout, event.samples, event.now);
       if (effect.kind !== 'query') return rollout;
       if (effect.points === true) return recordScrapeTimes(rollout, effect.metrics, event.samples, event.now);
-      return shouldReadDrainCounters(rollout)
-        ? recordDrainCounters(rollout, effect.metrics, event.samples, event.now)
-        : recordMetricSamples(rollout, effect.metrics, event.samples, event.now, effect.since);
+      if (shouldReadDrainCounters(rollout))
+        return recordDrainCounters(rollout, effect.metrics, event.samples, event.now);
+      return recordMetricSamples(rollout, effect.metrics, event.samples, event.now, effect.since);
     case 'smoked':
       return recordSmokeTestOutcome(rollout, event.outcome, event.now);
     case 'loaded':
@@ -120,23 +115,28 @@ const recordSmokeTestOutcome = (rollout: Rollout, outcome: SmokeOutcome, now: Ms
  * Makes the next poll happen at once if the canary has users. A poll in flight is dropped, because it may have started
  * before the canary's pods changed.
  */
-const forceImmediatePoll = (rollout: Rollout): Rollout =>
-  !hasCanaryUsers(rollout, rollout.traffic.wanted)
-    ? rollout
-    : { ...rollout, lookedAt: 0, open: rollout.open.filter(({ kind }) => kind !== 'observe') };
+const forceImmediatePoll = (rollout: Rollout): Rollout => {
+  if (!hasCanaryUsers(rollout, rollout.traffic.wanted)) return rollout;
+  return { ...rollout, lookedAt: 0, open: rollout.open.filter(({ kind }) => kind !== 'observe') };
+};
 
-const recordClusterPoll = (rollout: Rollout, observation: NonNullable<Rollout['observation']>, now: Ms): Rollout => ({
-  ...recordObservedPods(recordAnalysedDigests(rollout, observation), observation),
-  stage: { ...rollout.stage, isSeen: true },
-  lookedAt: now,
-  metrics: recordPodRestarts(rollout.metrics, observation),
-});
+const recordClusterPoll = (rollout: Rollout, observation: Observation, now: Ms): Rollout => {
+  let current: Rollout = {
+    ...recordObservedPods(recordAnalysedDigests(rollout, observation), observation),
+    stage: { ...rollout.stage, isSeen: true },
+    lookedAt: now,
+    metrics: recordPodRestarts(rollout.metrics, observation),
+  };
+  current = withMinReplicasForLoad(current, now);
+  current = clearPollError(current);
+  current = repeatWriteIfUndone(current, now);
+  return withLingeringPodsWarning(current);
+};
 
 const withLingeringPodsWarning = (rollout: Rollout): Rollout => {
   const text = describeLingeringPodsWarning(rollout);
-  return text === null || rollout.warnings.includes(text)
-    ? rollout
-    : { ...rollout, warnings: [...rollout.warnings, text] };
+  if (text === null || rollout.warnings.includes(text)) return rollout;
+  return { ...rollout, warnings: [...rollout.warnings, text] };
 };
 
 const markCommandAcknowledged = (rollout: Rollout, raw: string): Rollout => ({
@@ -158,9 +158,8 @@ const recordWriteOutcome = (rollout: Rollout, effect: WriteEffect, outcome: Writ
     // A poll that is in flight started before this write, so it is dropped.
     const open = rollout.open.filter(({ kind }) => kind !== 'observe');
     const updatedRollout = { ...rollout, stage: updatedStage, open, warnings: [...rollout.warnings, ...outcome.notes] };
-    return effect.lane === 'way-back'
-      ? { ...updatedRollout, traffic: { ...updatedRollout.traffic, wayBackDoneAt: now } }
-      : updatedRollout;
+    if (effect.lane === 'forward') return updatedRollout;
+    return { ...updatedRollout, traffic: { ...updatedRollout.traffic, wayBackDoneAt: now } };
   }
   const refusals = effect.intent.kind === 'way-back' && outcome.kind === 'refused' ? 1 : 0;
   // If stable cannot be updated, no part of the commit was sent, so the rollout can still roll back.
@@ -193,14 +192,14 @@ const getWriteRetryDelayMs = ({ attempts }: Stage): Ms =>
  * Schedules the rollback patch again. A rollback in flight may have been applied before the forward write that it must
  * undo.
  */
-const repeatRollbackWrite = (rollout: Rollout, now: Ms): Rollout =>
-  hasStageFlag(rollout.stage, 'rollsBackTraffic')
-    ? {
-        ...rollout,
-        stage: { ...rollout.stage, write: { kind: 'none' }, verifiedAt: null, retryAt: now },
-        open: rollout.open.map(markWriteSuperseded),
-      }
-    : rollout;
+const repeatRollbackWrite = (rollout: Rollout, now: Ms): Rollout => {
+  if (!hasStageFlag(rollout.stage, 'rollsBackTraffic')) return rollout;
+  return {
+    ...rollout,
+    stage: { ...rollout.stage, write: { kind: 'none' }, verifiedAt: null, retryAt: now },
+    open: rollout.open.map(markWriteSuperseded),
+  };
+};
 
 /** Clears a read error after a successful poll. The error of a write that is still pending stays. */
 const clearPollError = (rollout: Rollout): Rollout => {

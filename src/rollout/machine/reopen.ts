@@ -49,9 +49,9 @@ export const reopenSavedRollout = (saved: Rollout, stopReason: Reason | null, no
   };
   const isForward =
     phase !== 'rolling-back' && saved.committedAt === null && !hasStageFlag(saved.stage, 'isPointOfNoReturn');
-  if (isForward && stopReason !== null)
-    return enterPhase({ ...rollout, reason: stopReason, paused: null }, 'rolling-back', now);
-  return isForward ? resumeBeforeCommit(rollout, now) : resumePromotionOrRollback(rollout, stopReason, now);
+  if (!isForward) return resumePromotionOrRollback(rollout, stopReason, now);
+  if (stopReason !== null) return enterPhase({ ...rollout, reason: stopReason, paused: null }, 'rolling-back', now);
+  return resumeBeforeCommit(rollout, now);
 };
 
 const withHaltReason = ({ haltedBy: _earlier, ...saved }: Rollout): Rollout =>
@@ -117,7 +117,6 @@ const resumePromotionOrRollback = (rollout: Rollout, stopReason: Reason | null, 
   if (hasStageFlag(rollout.stage, 'isFallbackToCanary') && rollout.reason !== null && rollout.reason.metric === null)
     return enterStageByName({ ...rollout, reason: null }, 'stable-ready', now);
   // A run that died during the `commit` stage may already have passed the point of no return.
-  return hasStageFlag(rollout.stage, 'isPointOfNoReturn')
-    ? { ...rollout, committedAt: rollout.committedAt ?? now }
-    : rollout;
+  if (hasStageFlag(rollout.stage, 'isPointOfNoReturn')) return { ...rollout, committedAt: rollout.committedAt ?? now };
+  return rollout;
 };

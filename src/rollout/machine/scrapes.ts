@@ -37,9 +37,9 @@ const SCRAPE_CURSOR_PREFIX = 'read|';
 const LAST_QUERY_CURSOR = 'asked';
 
 const listPodScrapeTimes = ({ cursors }: MetricState, version: VersionRole): readonly ScrapeTimes[] =>
-  Object.entries(cursors).flatMap(([key, scrapeTimes]) =>
-    key.startsWith(`${SCRAPE_CURSOR_PREFIX}${version}|`) ? [scrapeTimes] : [],
-  );
+  Object.entries(cursors)
+    .filter(([key]) => key.startsWith(`${SCRAPE_CURSOR_PREFIX}${version}|`))
+    .map(([, scrapeTimes]) => scrapeTimes);
 
 /**
  * Returns the two newest scrape times of each pod. If a pod has several series, the one that lags most counts, because
@@ -50,7 +50,8 @@ const readScrapeTimesByPod = (sample: Sample | undefined, scrapeIntervalMs: Ms):
   const newest = Math.max(0, ...series.map(({ points }) => points.at(-1)?.[0] ?? 0));
   const timesByPod = new Map<string, ScrapeTimes>();
   for (const { pod, points } of series) {
-    const [last = 0, before = 0] = [points.at(-1)?.[0], points.at(-2)?.[0]];
+    const last = points.at(-1)?.[0] ?? 0;
+    const before = points.at(-2)?.[0] ?? 0;
     if (pod === null || last < newest - 1.5 * scrapeIntervalMs) continue;
     const existing = timesByPod.get(pod);
     const isBehind = existing === undefined || last < existing[0] || (last === existing[0] && before > existing[1]);
@@ -69,13 +70,14 @@ export const recordScrapeTimes = (
   ...rollout,
   metrics: rollout.metrics.map((metric) => {
     if (!names.includes(metric.name)) return metric;
-    const entries = (['stable', 'canary'] as const).flatMap((version) => {
+    const cursors: Record<string, ScrapeTimes> = {};
+    for (const version of ['stable', 'canary'] as const) {
       const sample = samples.find((candidate) => candidate.metric === metric.name && candidate.arm === version);
-      return [...readScrapeTimesByPod(sample, getScrapeIntervalMs(rollout))].map(
-        ([pod, points]) => [`${SCRAPE_CURSOR_PREFIX}${version}|${pod}`, points] as const,
-      );
-    });
-    return { ...metric, cursors: { ...Object.fromEntries(entries), [LAST_QUERY_CURSOR]: [now, 0] } };
+      for (const [pod, scrapeTimes] of readScrapeTimesByPod(sample, getScrapeIntervalMs(rollout)))
+        cursors[`${SCRAPE_CURSOR_PREFIX}${version}|${pod}`] = scrapeTimes;
+    }
+    cursors[LAST_QUERY_CURSOR] = [now, 0];
+    return { ...metric, cursors };
   }),
 });
 
@@ -113,13 +115,14 @@ const findStepScrapeRequirement = (
   const { plan } = rollout;
   const hold = getStepIndexOrReturnStage(rollout);
   const intervalMs = hold === 'return' ? plan.timings.returnMs : getCurrentPlannedStep(rollout).intervalMs;
-  const needed =
-    computeFirstQueryDelay(plan, hold, spec.query) > intervalMs ? findScrapeRequirement(plan, hold, spec.query) : null;
+  if (computeFirstQueryDelay(plan, hold, spec.query) <= intervalMs) return null;
+  const needed = findScrapeRequirement(plan, hold, spec.query);
   if (needed === null) return null;
   const subject = getVersionUnderTest(rollout);
-  const comparedVersions =
-    needed.isWindowWithinStep && hasNonZeroWeight(rollout, getOtherVersion(subject)) ? [getOtherVersion(subject)] : [];
-  return { needed, since: verifiedAt + getScrapeMarginMs(needed), versions: [subject, ...comparedVersions] };
+  const versions = [subject];
+  const reference = getOtherVersion(subject);
+  if (needed.isWindowWithinStep && hasNonZeroWeight(rollout, reference)) versions.push(reference);
+  return { needed, since: verifiedAt + getScrapeMarginMs(needed), versions };
 };
 
 const wasPodScrapedEnough = ([last, before]: ScrapeTimes, { needed, since }: StepScrapeRequirement): boolean =>
@@ -181,8 +184,8 @@ export const getScrapeTimeQueryDueTime = (
   metric: MetricState,
   verifiedAt: Ms,
 ): Ms => {
-  const requirement =
-    metric.measurements > 0 || spec.store !== undefined ? null : findStepScrapeRequirement(rollout, spec, verifiedAt);
+  if (metric.measurements > 0 || spec.store !== undefined) return Number.POSITIVE_INFINITY;
+  const requirement = findStepScrapeRequirement(rollout, spec, verifiedAt);
   if (requirement === null || wereAllPodsScraped(rollout, metric, requirement)) return Number.POSITIVE_INFINITY;
   const expectedAt = estimateLastScrapeTime(rollout, metric, requirement);
   const queriedAt = metric.cursors[LAST_QUERY_CURSOR]?.[0] ?? 0;

@@ -35,7 +35,8 @@ export const getReplicasForFullLoad = ({ target, stableReplicas }: Plan): number
  * autoscaler has added pods.
  */
 const estimateReplicasForCurrentLoad = ({ plan, observation, traffic }: Rollout, spec: UnknownRecord): number => {
-  const [stable, canary] = [observation?.stable?.replicas ?? 0, observation?.canary?.replicas ?? 0];
+  const stable = observation?.stable?.replicas ?? 0;
+  const canary = observation?.canary?.replicas ?? 0;
   const weight = traffic.wanted.canary;
   const hasGrown = stable > Math.max(getReplicasForFullLoad(plan), plan.target.hpa?.minimum ?? 0);
   if (!hasGrown || weight === ALL_TRAFFIC || !usesOnlyPerPodMetrics(spec)) return canary;
@@ -64,8 +65,8 @@ export const withMinReplicasForLoad = (rollout: Rollout, now: Ms): Rollout => {
   const spec = findCanaryAutoscalerSpec(plan.target);
   if (spec === null || !canRaiseMinReplicas(rollout)) return rollout;
   const neededReplicas = Math.min(estimateReplicasForCurrentLoad(rollout, spec), asCount(spec['maxReplicas']) ?? 0);
-  const autoscaler =
-    neededReplicas > getReplicasForFullLoad(plan) ? pinAutoscalerMinimum(plan.target, neededReplicas) : null;
+  if (neededReplicas <= getReplicasForFullLoad(plan)) return rollout;
+  const autoscaler = pinAutoscalerMinimum(plan.target, neededReplicas);
   if (autoscaler === null) return rollout;
   const target = { ...plan.target, autoscaler };
   return { ...rollout, plan: { ...plan, target }, resizeAt: now, revision: rollout.revision + 1 };
@@ -107,7 +108,8 @@ const MAX_AUTOSCALER_WAIT_MS: Ms = 60_000;
  * pods, or once the wait has timed out.
  */
 export const describeStableAutoscalerWait = ({ plan, observation, stage }: Rollout, now: Ms): string | null => {
-  const [replicas, neededReplicas] = [observation?.stable?.replicas ?? 0, getReplicasForFullLoad(plan)];
+  const replicas = observation?.stable?.replicas ?? 0;
+  const neededReplicas = getReplicasForFullLoad(plan);
   const isWithinTimeout = now - stage.since < Math.min(MAX_AUTOSCALER_WAIT_MS, plan.timings.readyMs / 2);
   const isRaised = neededReplicas > plan.stableReplicas;
   return isRaised && replicas < neededReplicas && isWithinTimeout

@@ -49,6 +49,9 @@ export const createStageState = (name: StageName, now: Ms, verifiedAt: Ms | null
   countedUntil: now,
 });
 
+/** Returns when the stage's write succeeded, or when the stage began if it has not written anything. */
+export const getStageChangeTime = ({ write, since }: Stage): Ms => (write.kind === 'done' ? write.at : since);
+
 /**
  * Marks an open write as superseded, because a write that was sent cannot be cancelled. Its response is then not
  * mistaken for that of the next stage's write, which waits for it.
@@ -63,10 +66,8 @@ export const markWriteSuperseded = (effect: Effect): Effect =>
 export const enterStage = (rollout: Rollout, definition: StageDefinition, now: Ms): Rollout => {
   const desiredTraffic = definition.desiredTraffic(rollout) ?? rollout.traffic.wanted;
   const keepsVerified = hasStageFlag(definition, 'keepsVerifiedWeight');
-  const runningRecord =
-    hasStageFlag(definition, 'setsStepWeight') || hasStageFlag(definition, 'holdsStep')
-      ? findRunningStepRecord(rollout)
-      : null;
+  const isStepStage = hasStageFlag(definition, 'setsStepWeight') || hasStageFlag(definition, 'holdsStep');
+  const runningRecord = isStepStage ? findRunningStepRecord(rollout) : null;
   const stage = createStageState(definition.name, now, keepsVerified ? (rollout.stage.verifiedAt ?? now) : null);
   const resetsMetrics = hasStageFlag(definition, 'resetsStepCounts') && runningRecord === null;
   const updatedRollout: Rollout = {
@@ -82,9 +83,8 @@ export const enterStage = (rollout: Rollout, definition: StageDefinition, now: M
   };
   if (shouldReadDrainCounters(updatedRollout))
     return { ...updatedRollout, metrics: updatedRollout.metrics.map((metric) => ({ ...metric, nextAt: now })) };
-  return hasStageFlag(definition, 'setsStepWeight') && runningRecord === null
-    ? { ...updatedRollout, steps: [...updatedRollout.steps, createStepRecord(updatedRollout, now)] }
-    : updatedRollout;
+  if (!hasStageFlag(definition, 'setsStepWeight') || runningRecord !== null) return updatedRollout;
+  return { ...updatedRollout, steps: [...updatedRollout.steps, createStepRecord(updatedRollout, now)] };
 };
 
 const resetMetricsForNewWeight = (rollout: Rollout, now: Ms): Rollout['metrics'] => {
@@ -97,16 +97,15 @@ const resetMetricsForNewWeight = (rollout: Rollout, now: Ms): Rollout['metrics']
       nextAt: now,
     }));
   const resetMetrics = metrics.map((metric) => resetMetricForNewStep(metric, now));
+  if (!isCountingCohortTraffic(rollout)) return resetMetrics;
   // The cohort's failed requests count as harm to users, but not as evidence.
-  return isCountingCohortTraffic(rollout)
-    ? resetMetrics.map((metric) => ({
-        ...metric,
-        ...NO_COMPARISON_STATE,
-        failedInAll: 0,
-        failuresByPod: {},
-        streams: metric.streams.map(({ bound }) => createEvidenceStream(bound)),
-      }))
-    : resetMetrics;
+  return resetMetrics.map((metric) => ({
+    ...metric,
+    ...NO_COMPARISON_STATE,
+    failedInAll: 0,
+    failuresByPod: {},
+    streams: metric.streams.map(({ bound }) => createEvidenceStream(bound)),
+  }));
 };
 
 /** Returns the current step's record if the step has started and not ended, and otherwise null. */

@@ -28,13 +28,16 @@ export const isZeroWeightStep = ({ phase, plan, step }: Rollout): boolean =>
   phase === 'progressing' && plan.steps[step]?.weight === 0 && !isMirroringStep(plan.steps[step]);
 
 /** Returns the spec and state of each metric that can hold or fail the rollout at the moment. */
-const listDecidingMetrics = (rollout: Rollout): readonly (readonly [MetricSpec, MetricState])[] =>
-  rollout.plan.judgement.mode === 'dry-run' || (isZeroWeightStep(rollout) && !isCountingCohortTraffic(rollout))
-    ? []
-    : rollout.plan.metrics.flatMap((spec) => {
-        const state = rollout.metrics.find(({ name }) => name === spec.name);
-        return state === undefined || spec.dryRun ? [] : [[spec, state] as const];
-      });
+const listDecidingMetrics = (rollout: Rollout): readonly (readonly [MetricSpec, MetricState])[] => {
+  if (rollout.plan.judgement.mode === 'dry-run') return [];
+  if (isZeroWeightStep(rollout) && !isCountingCohortTraffic(rollout)) return [];
+  const metrics: [MetricSpec, MetricState][] = [];
+  for (const spec of rollout.plan.metrics) {
+    const state = rollout.metrics.find(({ name }) => name === spec.name);
+    if (state !== undefined && !spec.dryRun) metrics.push([spec, state]);
+  }
+  return metrics;
+};
 
 /**
  * Describes a metric that has counted no stable requests although some were expected, or returns null. A provider takes
@@ -42,23 +45,13 @@ const listDecidingMetrics = (rollout: Rollout): readonly (readonly [MetricSpec, 
  */
 export const describeMissingStableRequests = (rollout: Rollout): string | null => {
   const expectedShare = 1 - rollout.traffic.wanted.canary / ALL_TRAFFIC;
-  const uncountedMetric = listDecidingMetrics(rollout).find(
-    ([
-      { kind, onNoData },
-      {
-        step: { canary, stable },
-      },
-    ]) => {
-      const expectedRequests = (canary.requests + stable.requests) * expectedShare;
-      return (
-        kind !== 'measured' &&
-        onNoData !== 'ignore' &&
-        stable.requests === 0 &&
-        expectedRequests >= MIN_MEANINGFUL_REQUESTS
-      );
-    },
-  );
-  return uncountedMetric === undefined ? null : `${uncountedMetric[0].name}: no stable requests counted yet`;
+  for (const [{ name, kind, onNoData }, { step }] of listDecidingMetrics(rollout)) {
+    if (kind === 'measured' || onNoData === 'ignore') continue;
+    const expectedRequests = (step.canary.requests + step.stable.requests) * expectedShare;
+    if (step.stable.requests === 0 && expectedRequests >= MIN_MEANINGFUL_REQUESTS)
+      return `${name}: no stable requests counted yet`;
+  }
+  return null;
 };
 
 type MetricWait = Extract<Wait, { metric: string }>;
@@ -67,33 +60,32 @@ type MetricWait = Extract<Wait, { metric: string }>;
  * Returns the reasons why the weight cannot rise when the step's interval is over. Sampling continues during these
  * waits.
  */
-export const listReasonsStepMustWait = (rollout: Rollout): readonly MetricWait[] => [
-  ...listBaselineWaits(rollout),
-  ...listMetricsDelayingStep(rollout),
-];
+export const listReasonsStepMustWait = (rollout: Rollout): readonly MetricWait[] => {
+  const waits: MetricWait[] = [...listBaselineWaits(rollout)];
+  if (isCountingCohortTraffic(rollout)) return waits;
+  for (const [spec, state] of listDecidingMetrics(rollout)) {
+    const wait = findMetricWait(rollout, spec, state);
+    if (wait !== null) waits.push(wait);
+  }
+  return waits;
+};
 
-const listMetricsDelayingStep = (rollout: Rollout): readonly MetricWait[] =>
-  listDecidingMetrics(rollout).flatMap(([spec, state]): readonly MetricWait[] => {
-    if (isCountingCohortTraffic(rollout)) return [];
-    if (state.noDataSince !== null) {
-      if (spec.onNoData === 'ignore') return [];
-      const why = `${spec.name}: ${state.noDataWhy ?? 'no data'}`;
-      return [{ kind: 'no-data', metric: spec.name, since: state.noDataSince, why }];
-    }
-    const missingData = state.verdict.kind === 'held' ? null : describeMissingProviderData(rollout, spec, state);
-    if (missingData !== null) return [{ kind: 'evidence', metric: spec.name, why: missingData }];
-    if (state.verdict.kind === 'pass' || state.verdict.kind === 'ignored') return [];
-    // `on-no-data: ignore` covers insufficient data, but never a suspicious metric.
-    const isPending = state.verdict.kind === 'pending';
-    if (
-      spec.onNoData === 'ignore' &&
-      isPending &&
-      isStepIntervalOver(rollout) &&
-      wasSampledAtCurrentWeight(rollout, state)
-    )
-      return [];
-    return [{ kind: 'evidence', metric: spec.name, why: `${spec.name}: ${state.verdict.explanation}` }];
-  });
+/** Returns why one metric keeps the step from ending, or null if it does not. */
+const findMetricWait = (rollout: Rollout, spec: MetricSpec, state: MetricState): MetricWait | null => {
+  const { name, onNoData } = spec;
+  const { verdict, noDataSince, noDataWhy } = state;
+  if (noDataSince !== null) {
+    if (onNoData === 'ignore') return null;
+    return { kind: 'no-data', metric: name, since: noDataSince, why: `${name}: ${noDataWhy ?? 'no data'}` };
+  }
+  const missingData = verdict.kind === 'held' ? null : describeMissingProviderData(rollout, spec, state);
+  if (missingData !== null) return { kind: 'evidence', metric: name, why: missingData };
+  if (verdict.kind === 'pass' || verdict.kind === 'ignored') return null;
+  // `on-no-data: ignore` covers insufficient data, but never a suspicious metric.
+  const ignoresLackOfData = onNoData === 'ignore' && verdict.kind === 'pending';
+  if (ignoresLackOfData && isStepIntervalOver(rollout) && wasSampledAtCurrentWeight(rollout, state)) return null;
+  return { kind: 'evidence', metric: name, why: `${name}: ${verdict.explanation}` };
+};
 
 /** True if the metric was sampled after the current weight was verified. */
 const wasSampledAtCurrentWeight = ({ stage }: Rollout, { sampledAt }: MetricState): boolean =>
@@ -116,9 +108,13 @@ export const isAwaitingEndOfStepData = (rollout: Rollout): boolean =>
   );
 
 /** Describes the data for this stage that a provider with time buckets still lacks, or returns null. */
-export const describeProviderDataWait = (rollout: Rollout): string | null =>
-  listDecidingMetrics(rollout).flatMap(([spec, state]) => describeMissingProviderData(rollout, spec, state) ?? [])[0] ??
-  null;
+export const describeProviderDataWait = (rollout: Rollout): string | null => {
+  for (const [spec, state] of listDecidingMetrics(rollout)) {
+    const missingData = describeMissingProviderData(rollout, spec, state);
+    if (missingData !== null) return missingData;
+  }
+  return null;
+};
 
 /** A metric without data is queried again within this time. */
 const MAX_REQUERY_DELAY_MS: Ms = 5_000;
@@ -284,8 +280,9 @@ const computeCanaryRateShare = ({ share, shareMs }: MetricState): number | null 
   // A state saved by an earlier version of the action has no counting periods, so plain counts are used.
   if (shareMs === undefined) return share.canary / (share.canary + share.stable);
   if (shareMs.canary === 0 || shareMs.stable === 0) return null;
-  const [canary, stable] = [share.canary / shareMs.canary, share.stable / shareMs.stable];
-  return canary / (canary + stable);
+  const canaryRate = share.canary / shareMs.canary;
+  const stableRate = share.stable / shareMs.stable;
+  return canaryRate / (canaryRate + stableRate);
 };
 
 export const computeObservedShare = (
@@ -338,7 +335,8 @@ const estimateStickyClientShare = (state: MetricState): number =>
  * being one and a half scrapes apart.
  */
 const checkObservedShare = (rollout: Rollout): Reason | null => {
-  const [observed, state] = [computeObservedShare(rollout), findTrafficShareMetric(rollout)];
+  const observed = computeObservedShare(rollout);
+  const state = findTrafficShareMetric(rollout);
   const { steps, abilities, target } = rollout.plan;
   if ((steps[rollout.step]?.mirror ?? 0) > 0 || isCountingCohortTraffic(rollout) || state === undefined) return null;
   // If the canary's own pods serve the preview, the testers' requests add to its share, so the share cannot be checked.

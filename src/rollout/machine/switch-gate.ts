@@ -7,24 +7,27 @@ import { formatCount, formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
 
 /** Returns the deciding metrics that compare the canary with stable's baseline, and that do not ignore missing data. */
-const listMetricsNeedingBaseline = (rollout: Rollout): readonly MetricState[] =>
-  rollout.plan.judgement.mode === 'dry-run'
-    ? []
-    : rollout.plan.metrics
-        .filter((spec) => usesStableBaseline(rollout, spec) && !spec.dryRun && spec.onNoData !== 'ignore')
-        .flatMap((spec) => rollout.metrics.filter(({ name, streams }) => name === spec.name && streams.length > 0));
+const listMetricsNeedingBaseline = (rollout: Rollout): readonly MetricState[] => {
+  if (rollout.plan.judgement.mode === 'dry-run') return [];
+  return rollout.plan.metrics
+    .filter((spec) => usesStableBaseline(rollout, spec) && !spec.dryRun && spec.onNoData !== 'ignore')
+    .flatMap((spec) => rollout.metrics.filter(({ name, streams }) => name === spec.name && streams.length > 0));
+};
+
+type EvidenceWait = Extract<Wait, { kind: 'evidence' }>;
 
 /** Returns a wait for each metric whose baseline still has too few stable requests. */
-export const listBaselineWaits = (rollout: Rollout): readonly Extract<Wait, { kind: 'evidence' }>[] => {
+export const listBaselineWaits = (rollout: Rollout): readonly EvidenceWait[] => {
   if (!isBaselineStep(rollout)) return [];
   const { minRequests } = rollout.plan.judgement;
-  return listMetricsNeedingBaseline(rollout).flatMap(({ name, streams, noDataWhy }) => {
+  const waits: EvidenceWait[] = [];
+  for (const { name, streams, noDataWhy } of listMetricsNeedingBaseline(rollout)) {
     const stableRequests = streams[0]?.total.stable.requests ?? 0;
+    if (stableRequests >= minRequests) continue;
     const shortfallText = `stable had ${formatCount(stableRequests)} of the ${formatCount(minRequests)} requests that the baseline needs`;
-    return stableRequests >= minRequests
-      ? []
-      : [{ kind: 'evidence', metric: name, why: `${name}: ${noDataWhy ?? shortfallText}` } as const];
-  });
+    waits.push({ kind: 'evidence', metric: name, why: `${name}: ${noDataWhy ?? shortfallText}` });
+  }
+  return waits;
 };
 
 /** New pods may take this long to be discovered and scraped twice, so the canary does not count as idle any earlier. */

@@ -79,10 +79,10 @@ export const findDriftedStableImage = (observation: Observation, pinned?: ImageD
 export const findDriftedCanaryImage = (
   { analysed }: Pick<Rollout, 'analysed'>,
   observation: Observation,
-): string | null =>
-  analysed === undefined
-    ? null
-    : findFirstDriftedImage(listUnanalysedImages(observation.canary, observation, analysed));
+): string | null => {
+  if (analysed === undefined) return null;
+  return findFirstDriftedImage(listUnanalysedImages(observation.canary, observation, analysed));
+};
 
 const pickImageDigests = ({ imageIds, platforms }: ImageDigests): ImageDigests => ({
   imageIds,
@@ -94,9 +94,10 @@ const pickImageDigests = ({ imageIds, platforms }: ImageDigests): ImageDigests =
  * canary's digests from its last poll are used.
  */
 export const restoreAnalysedDigests = ({ analysed, observation, phase }: Rollout): Pick<Rollout, 'analysed'> => {
-  const canary = phase === 'preparing' || (observation?.canary?.ready ?? 0) === 0 ? null : observation?.canary;
-  const pinned = analysed ?? (canary == null || canary.imageIds.length === 0 ? undefined : pickImageDigests(canary));
-  return pinned === undefined ? {} : { analysed: pinned };
+  if (analysed !== undefined) return { analysed };
+  const canary = observation?.canary;
+  if (phase === 'preparing' || canary == null || canary.ready === 0 || canary.imageIds.length === 0) return {};
+  return { analysed: pickImageDigests(canary) };
 };
 
 /**
@@ -124,8 +125,11 @@ const formatImageWithPlatforms = ({ stable }: Observation, id: string): string =
 };
 
 /** Lists the first three items and counts the rest, to keep the report short. */
-const formatTruncatedList = (texts: readonly string[]): string =>
-  [...texts.slice(0, 3), ...(texts.length > 3 ? [`${texts.length - 3} more`] : [])].join(', ');
+const formatTruncatedList = (texts: readonly string[]): string => {
+  const shownTexts = texts.slice(0, 3);
+  if (texts.length > 3) shownTexts.push(`${texts.length - 3} more`);
+  return shownTexts.join(', ');
+};
 
 const INCOMPARABLE_REASON_TEXT: Readonly<Record<IncomparableReason, string>> = {
   platform: 'the canary did not run on this platform',
@@ -140,14 +144,14 @@ export const withUncomparedDigestWarnings = (rollout: Rollout): Rollout => {
   const { stage, observation, warnings } = rollout;
   if (!hasStageFlag(stage, 'awaitsUpdatedStable') || observation === null) return rollout;
   const images = listUnanalysedImages(observation.stable, observation, rollout.analysed);
-  const texts = (['platform', 'kind'] as const).flatMap((why) => {
-    const matchingImages = images.filter(({ incomparableReason }) => incomparableReason === why);
-    return matchingImages.length === 0
-      ? []
-      : [
-          `Image digests were not compared because ${INCOMPARABLE_REASON_TEXT[why]}: ${formatTruncatedList(matchingImages.map(({ id }) => formatImageWithPlatforms(observation, id)))}`,
-        ];
-  });
-  const newWarnings = texts.filter((text) => !warnings.includes(text));
+  const newWarnings: string[] = [];
+  for (const why of ['platform', 'kind'] as const) {
+    const imageTexts = images
+      .filter(({ incomparableReason }) => incomparableReason === why)
+      .map(({ id }) => formatImageWithPlatforms(observation, id));
+    if (imageTexts.length === 0) continue;
+    const text = `Image digests were not compared because ${INCOMPARABLE_REASON_TEXT[why]}: ${formatTruncatedList(imageTexts)}`;
+    if (!warnings.includes(text)) newWarnings.push(text);
+  }
   return newWarnings.length === 0 ? rollout : { ...rollout, warnings: [...warnings, ...newWarnings] };
 };

@@ -1,5 +1,5 @@
 import type { Reason } from '../../model/reason.ts';
-import type { Effect, Observation, Rollout, TerminalPhase } from '../../model/rollout.ts';
+import type { Effect, Observation, OpenPhase, Rollout, TerminalPhase } from '../../model/rollout.ts';
 import { findReadyStableRequirement } from '../../model/serving.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
 import type { Ms } from '../../util/units.ts';
@@ -26,10 +26,10 @@ export const dropCancellableEffects = (rollout: Rollout): Rollout => ({
  * Handles a failure. Before the point of no return, the rollout is rolled back. After that point, or during a rollback,
  * it halts with traffic on the healthy version.
  */
-export const rollBackOrHalt = (rollout: Rollout, reason: Reason, now: Ms): Rollout =>
-  rollout.phase !== 'rolling-back' && rollout.committedAt === null
-    ? startRollback(rollout, reason, now)
-    : haltRollout(rollout, reason, now);
+export const rollBackOrHalt = (rollout: Rollout, reason: Reason, now: Ms): Rollout => {
+  if (rollout.phase === 'rolling-back' || rollout.committedAt !== null) return haltRollout(rollout, reason, now);
+  return startRollback(rollout, reason, now);
+};
 
 /**
  * Starts the rollback. A forward write in flight cannot be cancelled, so it stays open as superseded, and the rollback
@@ -153,6 +153,13 @@ const STEP_VERDICT_BY_PHASE = {
   halted: 'failed',
 } as const;
 
+/** Returns the phase in which a rollout that is about to end can be reopened, or null if that is not possible. */
+const findPhaseToReopenIn = (rollout: Rollout, terminalPhase: TerminalPhase): OpenPhase | null => {
+  if (terminalPhase === 'promoted' || terminalPhase === 'rolled-back') return null;
+  if (isApplicationReleaseIncomplete({ ...rollout, phase: terminalPhase })) return null;
+  return isTerminalPhase(rollout.phase) ? null : rollout.phase;
+};
+
 export const enterTerminalPhase = (
   rollout: Rollout,
   phase: TerminalPhase,
@@ -162,15 +169,9 @@ export const enterTerminalPhase = (
   ...updateStepRecord(rollout, now, STEP_VERDICT_BY_PHASE[phase]),
   phase,
   reason,
-  reopensAs:
-    isTerminalPhase(rollout.phase) ||
-    isApplicationReleaseIncomplete({ ...rollout, phase }) ||
-    phase === 'promoted' ||
-    phase === 'rolled-back'
-      ? null
-      : rollout.phase,
+  reopensAs: findPhaseToReopenIn(rollout, phase),
   checks: false,
-  finishedAt: (phase === 'rolled-back' ? rollout.held?.since : undefined) ?? now,
+  finishedAt: phase === 'rolled-back' ? (rollout.held?.since ?? now) : now,
   open: [],
   waits: [],
 });

@@ -29,7 +29,8 @@ export const getApplicationStageTimeoutMs = ({ target, timings }: Plan, defaultM
 export const findApplicationStep = (intent: WriteIntent): ApplicationStep | null => {
   if (intent.kind === 'application') return intent.step;
   if (intent.kind !== 'workload') return null;
-  return intent.stage.kind === 'update-stable' ? 'promote' : intent.stage.kind === 'revert-stable' ? 'revert' : null;
+  if (intent.stage.kind === 'update-stable') return 'promote';
+  return intent.stage.kind === 'revert-stable' ? 'revert' : null;
 };
 
 /**
@@ -53,7 +54,7 @@ const defineApplicationStage = (
   defineStage(name, step === 'prepare' ? 'migration-failed' : 'release-incomplete', {
     applies: isApplicationRelease,
     intent: () => ({ kind: 'application', step }),
-    waitingFor: (rollout) => describeWriteWait(rollout) && (rollout.stage.trouble ?? 'the objects of the release'),
+    waitingFor: ({ stage }) => (stage.write.kind === 'done' ? null : (stage.trouble ?? 'the objects of the release')),
     deadlineMs: (plan) => getApplicationStageTimeoutMs(plan),
     ...overrides,
   });

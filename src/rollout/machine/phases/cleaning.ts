@@ -12,7 +12,7 @@ import {
   willCanaryBecomeStable,
 } from './stage-definition.ts';
 
-const describeRouteRestoreWait = (rollout: Parameters<StageDefinition['applies']>[0]): string | null => {
+const describeRouteRestoreWait = (rollout: Rollout): string | null => {
   const writeWait = describeWriteWait(rollout);
   if (writeWait !== null) return writeWait;
   if (findFreshObservation(rollout)?.restored !== true) return 'the route to be restored';
@@ -21,7 +21,7 @@ const describeRouteRestoreWait = (rollout: Parameters<StageDefinition['applies']
   return willCanaryBecomeStable(rollout) ? describeRouterStatusWait(rollout) : null;
 };
 
-const describeCanaryDeletionWait = (rollout: Parameters<StageDefinition['applies']>[0]): string | null => {
+const describeCanaryDeletionWait = (rollout: Rollout): string | null => {
   const writeWait = describeWriteWait(rollout);
   if (writeWait !== null) return writeWait;
   const observation = findFreshObservation(rollout);

@@ -25,24 +25,22 @@ type VersionStatuses = Readonly<Record<'stable' | 'canary', VersionStatus | null
 export const findNeededFailover = (rollout: Rollout, versions: VersionStatuses): Failover | null => {
   if (rollout.committedAt === null || !rollout.plan.abilities.allTraffic || willCanaryBecomeStable(rollout))
     return null;
-  const [weight, stablePods, canaryPods] = [
-    rollout.traffic.wanted.canary,
-    countServingPods(versions.stable),
-    countServingPods(versions.canary),
-  ];
+  const weight = rollout.traffic.wanted.canary;
+  const stablePods = countServingPods(versions.stable);
+  const canaryPods = countServingPods(versions.canary);
   if (weight > 0 && canaryPods === 0 && stablePods > 0) return 'without-canary';
   return weight < ALL_TRAFFIC && stablePods === 0 && canaryPods > 0 ? 'without-stable' : null;
 };
 
 export const findFailoverDuringStableWait = (rollout: Rollout): Failover | null => {
   const { observation, stage, plan } = rollout;
-  const failover =
-    observation !== null && hasStageFlag(stage, 'mayFailOver') ? findNeededFailover(rollout, observation) : null;
+  if (observation === null || !hasStageFlag(stage, 'mayFailOver')) return null;
+  const failover = findNeededFailover(rollout, observation);
   // If an in-place update leaves stable without pods, that is handled as a failure instead: the canary is scaled up,
   // and the rollout halts.
-  return failover === 'without-stable' && hasStageFlag(stage, 'awaitsUpdatedStable') && isStableUpdatedInPlace(plan)
-    ? null
-    : failover;
+  if (failover === 'without-stable' && hasStageFlag(stage, 'awaitsUpdatedStable') && isStableUpdatedInPlace(plan))
+    return null;
+  return failover;
 };
 
 export const formatFailoverWarning = (

@@ -76,8 +76,8 @@ export const isUpdatedStableAtFault = (rollout: Rollout, reason: Reason | null):
  * True if the canary must scale up after a failed in-place update, because it has or should get more traffic than its
  * pods can serve.
  */
-export const needsMoreCanaryPods = (rollout: Rollout): boolean =>
-  isStableUpdatedInPlace(rollout.plan) &&
-  (rollout.traffic.wanted.canary < ALL_TRAFFIC
-    ? isUpdatedStableAtFault(rollout, rollout.reason)
-    : (rollout.observation?.canary?.replicas ?? 0) < getFullCanaryReplicas(rollout));
+export const needsMoreCanaryPods = (rollout: Rollout): boolean => {
+  if (!isStableUpdatedInPlace(rollout.plan)) return false;
+  if (rollout.traffic.wanted.canary < ALL_TRAFFIC) return isUpdatedStableAtFault(rollout, rollout.reason);
+  return (rollout.observation?.canary?.replicas ?? 0) < getFullCanaryReplicas(rollout);
+};

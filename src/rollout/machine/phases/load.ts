@@ -61,7 +61,8 @@ export const recordLoadRounds = (rollout: Rollout, rounds: readonly LoadRound[])
   const { load: plannedLoad, judgement } = rollout.plan;
   if (plannedLoad === undefined || !shouldSendLoad(rollout)) return rollout;
   const scope = { load: plannedLoad, judgement, step: rollout.step };
-  const load = rounds.reduce((state, round) => applyLoadRound(state, round, scope), rollout.load ?? INITIAL_LOAD_STATE);
+  let load = rollout.load ?? INITIAL_LOAD_STATE;
+  for (const round of rounds) load = applyLoadRound(load, round, scope);
   const { failure } = load;
   if (judgement.mode !== 'dry-run' || failure === null || rollout.load?.failure != null) return { ...rollout, load };
   const warning = `Dry run, would have rolled back. ${formatLoadMetricName(failure.signal)}: ${failure.explanation}`;
@@ -77,7 +78,8 @@ export const describeFirstLoadAnalysisWait = ({ plan, load = INITIAL_LOAD_STATE 
   if (load.rounds < plan.load.rounds) return appendErrorDetail('the analysis under `load`', load.trouble);
   if (plan.judgement.mode === 'dry-run') return null;
   const index = load.requests.findIndex(({ errors: { subject } }) => subject.failures === subject.requests);
-  const [request, error] = [plan.load.requests[index], load.requests[index]?.lastError ?? null];
+  const request = plan.load.requests[index];
+  const error = load.requests[index]?.lastError ?? null;
   if (request !== undefined)
     return appendErrorDetail(`a successful response of the canary to ${formatLoadRequest(request)}`, error);
   const { requests, failures } = sumLoadCounts(load, 'errors').canary;
@@ -118,10 +120,11 @@ export const checkLoadFailure = (rollout: Rollout, now: Ms): Reason | null => {
     describeFirstLoadAnalysisWait(rollout) === null
       ? Math.max(stage.countedUntil, load.answeredAt ?? 0)
       : stage.countedUntil + getFirstLoadAnalysisMs(plan);
-  const loadWait =
-    now - since < plan.timings.noDataMs ? null : describeLoadWait(rollout, Number.NEGATIVE_INFINITY, now);
+  if (now - since < plan.timings.noDataMs) return null;
+  const loadWait = describeLoadWait(rollout, Number.NEGATIVE_INFINITY, now);
+  if (loadWait === null) return null;
   const text = `Timed out after ${formatDuration(now - since)} waiting for ${loadWait}`;
-  return loadWait === null ? null : { code: 'metric-no-data', metric: formatLoadMetricName('errors'), text };
+  return { code: 'metric-no-data', metric: formatLoadMetricName('errors'), text };
 };
 
 const getFirstLoadAnalysisMs = ({ load, judgement }: Plan): Ms =>

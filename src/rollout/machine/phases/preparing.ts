@@ -21,7 +21,7 @@ import {
 } from './stage-definition.ts';
 import { workflowsStage } from './workflows.ts';
 
-const getInitialCanaryReplicas = (rollout: Parameters<StageDefinition['applies']>[0]): number =>
+const getInitialCanaryReplicas = (rollout: Rollout): number =>
   isTrafficSplitByRouter(rollout) ? (rollout.plan.steps[0]?.canaryReplicas ?? 1) : 0;
 
 /**

@@ -94,6 +94,32 @@ const buildPrescaleIntent = (rollout: Rollout): WriteIntent | null => {
     : null;
 };
 
+const describeShiftWait = (rollout: Rollout, now: Ms): string | null => {
+  if (isTrafficSplitByRouter(rollout)) return describeWeightVerificationWait(rollout, now);
+  // With `route: replicas`, the shift waits for canary pods, so their problem is the one to report.
+  return (
+    describeWriteWait(rollout) ??
+    describeCanaryPodsWait(rollout, getCurrentPlannedStep(rollout).canaryReplicas) ??
+    describeWeightVerificationWait(rollout, now)
+  );
+};
+
+/** Describes why the current step must hold its weight for longer, or returns null once the step may end. */
+const describeStepWait = (rollout: Rollout, now: Ms): string | null => {
+  if (rollout.skipsSteps) {
+    const loadWait = describeFirstLoadAnalysisWait(rollout);
+    if (loadWait !== null) return loadWait;
+    return wasCanaryAnalysed(rollout) || isZeroWeightStep(rollout) ? null : 'the first canary analysis';
+  }
+  if (rollout.stage.heldMs < getCurrentPlannedStep(rollout).intervalMs) return 'the step interval';
+  const why =
+    listReasonsStepMustWait(rollout)[0]?.why ??
+    describePendingWorkflowCheck(rollout) ??
+    describeLoadWait(rollout, rollout.stage.countedUntil, now);
+  if (why !== null) return why;
+  return isAwaitingEndOfStepData(rollout) || needsFinalPodPoll(rollout) ? 'metrics for the end of the step' : null;
+};
+
 /** The stages of one step: scale the canary, shift the weight, then hold and analyse it. */
 export const progressingStages: readonly StageDefinition[] = [
   defineStage('scale', 'canary-not-ready', {
@@ -116,36 +142,14 @@ export const progressingStages: readonly StageDefinition[] = [
     desiredTraffic: (rollout) =>
       buildDesiredTraffic(rollout, getCurrentPlannedStep(rollout).weight, getCurrentPlannedStep(rollout).mirror),
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
-    // With `route: replicas`, the shift waits for canary pods, so their problem is the one to report.
-    waitingFor: (rollout, now) =>
-      (isTrafficSplitByRouter(rollout)
-        ? null
-        : (describeWriteWait(rollout) ??
-          describeCanaryPodsWait(rollout, getCurrentPlannedStep(rollout).canaryReplicas))) ??
-      describeWeightVerificationWait(rollout, now),
+    waitingFor: describeShiftWait,
     // With `route: replicas`, a new pod must become ready before the weight takes effect.
     deadlineMs: ({ abilities, timings }) => (abilities.unit === 'pods' ? timings.readyMs : timings.verifyMs),
   }),
   smokeStage,
   defineStage('bake', 'metric-no-data', {
     intent: buildPrescaleIntent,
-    waitingFor: (rollout, now) => {
-      if (rollout.skipsSteps)
-        return (
-          describeFirstLoadAnalysisWait(rollout) ??
-          (wasCanaryAnalysed(rollout) || isZeroWeightStep(rollout) ? null : 'the first canary analysis')
-        );
-      const remainingMs = getCurrentPlannedStep(rollout).intervalMs - rollout.stage.heldMs;
-      if (remainingMs > 0) return 'the step interval';
-      const why =
-        listReasonsStepMustWait(rollout)[0]?.why ??
-        describePendingWorkflowCheck(rollout) ??
-        describeLoadWait(rollout, rollout.stage.countedUntil, now);
-      return (
-        why ??
-        (isAwaitingEndOfStepData(rollout) || needsFinalPodPoll(rollout) ? 'metrics for the end of the step' : null)
-      );
-    },
+    waitingFor: describeStepWait,
     deadlineMs: () => Number.POSITIVE_INFINITY,
   }),
 ];

@@ -66,11 +66,8 @@ const HELM_ROLLBACK_MS: Ms = 10 * 60_000;
 const describeStableRolloutWait = (rollout: Rollout): string | null => {
   const observation = findFreshObservation(rollout);
   if (observation === null) return 'the status of stable';
-  return observation.progress?.kind === 'pending'
-    ? observation.progress.waitingFor
-    : observation.progress === null
-      ? 'stable'
-      : null;
+  if (observation.progress === null) return 'stable';
+  return observation.progress.kind === 'pending' ? observation.progress.waitingFor : null;
 };
 
 /**
@@ -199,10 +196,10 @@ export const promotingStages: readonly StageDefinition[] = [
       buildFirstReturnTraffic(rollout).canary > 0,
     desiredTraffic: buildFirstReturnTraffic,
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
-    waitingFor: (rollout, now) =>
-      isCanaryDownAndStableUp(rollout)
-        ? null
-        : (describeWeightVerificationWait(rollout, now) ?? describeStableAnalysisWait(rollout, now)),
+    waitingFor: (rollout, now) => {
+      if (isCanaryDownAndStableUp(rollout)) return null;
+      return describeWeightVerificationWait(rollout, now) ?? describeStableAnalysisWait(rollout, now);
+    },
     deadlineMs: getTrafficReturnTimeoutMs,
     onFailure: 'halt',
   }),

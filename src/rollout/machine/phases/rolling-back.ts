@@ -50,7 +50,8 @@ const getPodTerminationTimeoutMs = ({ reason }: Rollout): Ms => (reason?.code ==
  */
 export const describeLingeringPodsWarning = (rollout: Rollout): string | null => {
   const { stage, observation } = rollout;
-  const [pods, timeoutMs] = [countLingeringCanaryPods(rollout), getPodTerminationTimeoutMs(rollout)];
+  const pods = countLingeringCanaryPods(rollout);
+  const timeoutMs = getPodTerminationTimeoutMs(rollout);
   if (pods === 0 || stage.write.kind !== 'done' || (observation?.at ?? 0) - stage.since < timeoutMs) return null;
   const subject = pods === 1 ? '1 canary pod is' : `${pods} canary pods are`;
   return `${subject} still terminating after ${formatDuration(timeoutMs)}. Clients with open connections may reach the new version until then`;
@@ -66,16 +67,16 @@ const describeRollbackWait = (rollout: Rollout, now: number): string | null => {
   const observation = findFreshObservation(rollout);
   if (observation?.asWanted !== true)
     return describeWeightVerificationWait(rollout, now) ?? 'the weights to be restored';
-  if (countLingeringCanaryPods(rollout) > 0)
-    return describeLingeringPodsWarning(rollout) === null
-      ? describeWeightVerificationWait(rollout, now)
-      : describeRouterStatusWait(rollout);
+  if (countLingeringCanaryPods(rollout) > 0) {
+    if (describeLingeringPodsWarning(rollout) === null) return describeWeightVerificationWait(rollout, now);
+    // The pods have had their time to terminate, so only the router's status is still awaited.
+    return describeRouterStatusWait(rollout);
+  }
   // If another client removed the rollout's backends from the route, nothing routes to the canary, and no status will
   // ever confirm the weights.
   const hasSettled = now - rollout.stage.since >= rollout.plan.timings.settleMs;
-  return hasSettled && (observation.trafficProblem !== null || hasRouterProcessedWeights(observation))
-    ? null
-    : describeWeightVerificationWait(rollout, now);
+  if (hasSettled && (observation.trafficProblem !== null || hasRouterProcessedWeights(observation))) return null;
+  return describeWeightVerificationWait(rollout, now);
 };
 
 /**

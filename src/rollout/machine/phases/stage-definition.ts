@@ -46,10 +46,10 @@ export const defineStage = (
   ...overrides,
 });
 
-export const describeWriteWait = (rollout: Rollout): string | null =>
-  rollout.stage.write.kind === 'done'
-    ? null
-    : `the API server to accept the change${rollout.stage.trouble === null ? '' : ` (${rollout.stage.trouble})`}`;
+export const describeWriteWait = ({ stage: { write, trouble } }: Rollout): string | null => {
+  if (write.kind === 'done') return null;
+  return `the API server to accept the change${trouble === null ? '' : ` (${trouble})`}`;
+};
 
 /**
  * Returns the last poll's result if it started after this stage's write and checked the currently desired traffic

@@ -60,9 +60,10 @@ const canStartChecks = ({ stage, checks, paused }: Rollout): boolean =>
 
 /** Adds the workflow and Job checks that must start now to the state, as requested. */
 export const withDueChecksRequested = (rollout: Rollout, now: Ms): Rollout => {
-  const dueChecks = canStartChecks(rollout)
-    ? listRequiredChecks(rollout).filter((plannedCheck) => findRequestedCheck(rollout, plannedCheck) === null)
-    : [];
+  if (!canStartChecks(rollout)) return rollout;
+  const dueChecks = listRequiredChecks(rollout).filter(
+    (plannedCheck) => findRequestedCheck(rollout, plannedCheck) === null,
+  );
   if (dueChecks.length === 0) return rollout;
   const { step, workflows: before = [] } = rollout;
   const newChecks = dueChecks.map(
@@ -103,15 +104,16 @@ export const listDueCheckRequests = (rollout: Rollout, now: Ms): readonly Workfl
 const getCheckTimeoutStart = ({ askedAt, rateLimitedMs = 0 }: RequestedCheck): Ms => askedAt + rateLimitedMs;
 
 /** Returns the times at which a check must be polled next, or will time out. */
-export const listCheckWakeUpTimes = (rollout: Rollout): readonly Ms[] => [
-  ...listChecksToPoll(rollout).map(({ nextAt }) => nextAt),
-  ...listRequiredChecks(rollout).flatMap((plannedCheck) => {
+export const listCheckWakeUpTimes = (rollout: Rollout): readonly Ms[] => {
+  const times = listChecksToPoll(rollout).map(({ nextAt }) => nextAt);
+  for (const plannedCheck of listRequiredChecks(rollout)) {
     const check = findRequestedCheck(rollout, plannedCheck);
-    return check === null || check.endedAt !== null
-      ? []
-      : [plannedCheck.withinMs, RUN_APPEAR_TIMEOUT_MS].map((ms) => getCheckTimeoutStart(check) + ms);
-  }),
-];
+    if (check === null || check.endedAt !== null) continue;
+    const timeoutStart = getCheckTimeoutStart(check);
+    times.push(timeoutStart + plannedCheck.withinMs, timeoutStart + RUN_APPEAR_TIMEOUT_MS);
+  }
+  return times;
+};
 
 // --- check results --------------------------------------------------------------
 
@@ -150,7 +152,8 @@ const CONCLUSION_TEXT: Readonly<Record<string, string>> = {
 };
 
 const withCheckOutcome = (check: RequestedCheck, outcome: WorkflowOutcome, now: Ms): RequestedCheck => {
-  const nextAt = now + (isJobCheck(check) ? getJobPollIntervalMs : getWorkflowPollIntervalMs)(now - check.askedAt);
+  const ageMs = now - check.askedAt;
+  const nextAt = now + (isJobCheck(check) ? getJobPollIntervalMs(ageMs) : getWorkflowPollIntervalMs(ageMs));
   switch (outcome.kind) {
     case 'job': {
       const { state, why } = outcome;
@@ -257,13 +260,16 @@ export const findFailedCheck = (rollout: Rollout, now: Ms): RequestedCheck | nul
 };
 
 /** Extends the deadlines of unfinished checks after a takeover by `gapMs`, the time in which no job could poll them. */
-export const extendCheckDeadlines = ({ workflows: checks }: Rollout, gapMs: Ms, now: Ms): Pick<Rollout, 'workflows'> =>
-  checks === undefined
-    ? {}
-    : {
-        workflows: checks.map((check) => ({
-          ...check,
-          askedAt: check.askedAt + (check.endedAt === null ? gapMs : 0),
-          nextAt: now,
-        })),
-      };
+export const extendCheckDeadlines = (
+  { workflows: checks }: Rollout,
+  gapMs: Ms,
+  now: Ms,
+): Pick<Rollout, 'workflows'> => {
+  if (checks === undefined) return {};
+  const extendedChecks = checks.map((check) => ({
+    ...check,
+    askedAt: check.endedAt === null ? check.askedAt + gapMs : check.askedAt,
+    nextAt: now,
+  }));
+  return { workflows: extendedChecks };
+};
