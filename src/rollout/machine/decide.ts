@@ -1,7 +1,5 @@
-import { formatObjectRef } from '../../kube/objects/objects.ts';
-import type { ExistingCanary, PinnedAutoscaler, Target } from '../../model/plan.ts';
 import type { Reason } from '../../model/reason.ts';
-import type { Observation, Rollout, RolloutEvent, Wait } from '../../model/rollout.ts';
+import type { Rollout, RolloutEvent } from '../../model/rollout.ts';
 import { describeStableRequirement, findUnmetStableRequirement } from '../../model/serving.ts';
 import { getStageFlags, hasStageFlag } from '../../model/stage-flags.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
@@ -10,17 +8,14 @@ import { findReachedUntilGate, handleRolloutCommand, requestApproval, skipRemain
 import { withDueEffects } from './effects.ts';
 import { findRolloutFailure } from './failure.ts';
 import { shouldKeepFailedCanary, withFailedCanaryKept } from './held-canary.ts';
+import { describeIncompleteCleanup } from './incomplete-cleanup.ts';
 import { withUnusedCohortWarning } from './phases/cohort.ts';
 import { findFailoverDuringStableWait } from './phases/failover.ts';
-import {
-  isStableDeployedByUser,
-  isStableOnOldVersion,
-  needsMoreCanaryPods,
-  shouldPauseAtPromotion,
-} from './phases/in-place.ts';
+import { isStableDeployedByUser, needsMoreCanaryPods, shouldPauseAtPromotion } from './phases/in-place.ts';
 import { getCurrentPlannedStep, getCurrentStepReplicas } from './phases/progressing.ts';
 import { describeMissingStableData } from './phases/promoting.ts';
 import { findFreshObservation, isTrafficSplitByRouter, type StageDefinition } from './phases/stage-definition.ts';
+import { decideFromStableVersion } from './read-stable.ts';
 import { recordRolloutEvent } from './record.ts';
 import {
   enterPhase,
@@ -30,14 +25,8 @@ import {
   findStageDefinition,
   isTerminalPhase,
 } from './stage.ts';
-import {
-  hasSuspectMetric,
-  isStepClockStopped,
-  isZeroWeightStep,
-  listReasonsStepMustWait,
-  listSuspectMetricWaits,
-  wereAllMetricsQueriedInStage,
-} from './step-gate.ts';
+import { advanceStepClock, isBlockedBySuspectMetric, listActiveWaits } from './step-clock.ts';
+import { isZeroWeightStep, wereAllMetricsQueriedInStage } from './step-gate.ts';
 import { updateStepRecord } from './steps.ts';
 import { withUncomparedDigestWarnings } from './tag-drift.ts';
 import {
@@ -47,7 +36,6 @@ import {
   rollBackOrHalt,
   startFailover,
 } from './transitions.ts';
-import { checkHoldExpired, isAwaitingApproval } from './waiting.ts';
 
 // The rollout's state machine. `applyRolloutEvent` records an event, decides the next state, and opens the effects that
 // this state needs.
@@ -98,69 +86,6 @@ const withStableOutageWarning = (rollout: Rollout): Rollout => {
 };
 
 /**
- * True while it is too early to report missing data. A metrics provider needs a few scrapes to discover new pods and to
- * reflect a new weight.
- */
-const isAwaitingFirstScrapes = ({ stage, plan }: Rollout, now: Ms): boolean =>
-  now < (stage.verifiedAt ?? stage.since) + plan.timings.minWindowMs;
-
-const listMetricWaits = (rollout: Rollout, now: Ms): readonly Wait[] => {
-  if (!hasStageFlag(rollout.stage, 'holdsStep'))
-    return isBlockedBySuspectMetric(rollout) ? listSuspectMetricWaits(rollout) : [];
-  return listReasonsStepMustWait(rollout).filter(
-    ({ kind }) => hasStepIntervalElapsed(rollout) || (kind === 'no-data' && !isAwaitingFirstScrapes(rollout, now)),
-  );
-};
-
-/** Lists the reasons why the rollout is waiting at the moment, for the log and the reports. */
-export const listActiveWaits = (rollout: Rollout, now: Ms): readonly Wait[] => {
-  if (isTerminalPhase(rollout.phase)) return [];
-  const { paused, approval } = rollout;
-  const waits = [...listMetricWaits(rollout, now)];
-  if (paused !== null) waits.push({ kind: 'paused', ...paused });
-  if (approval !== null && isAwaitingApproval(rollout)) waits.push({ kind: 'approval', since: approval.since });
-  return waits;
-};
-
-const hasStepIntervalElapsed = (rollout: Rollout): boolean =>
-  rollout.stage.heldMs >= getCurrentPlannedStep(rollout).intervalMs;
-
-/**
- * Advances the step's clock. It runs only while the weight is held, the rollout is not paused and no metric lacks data.
- */
-const advanceStepClock = (rollout: Rollout, now: Ms): Rollout => {
-  const { stage } = rollout;
-  if (isBlockedBySuspectMetric(rollout)) return advanceSuspicionClock(rollout, now);
-  if (!hasStageFlag(stage, 'holdsStep')) return rollout;
-  if (hasStepIntervalElapsed(rollout)) return advanceSuspicionClock(rollout, now);
-  const elapsedMs = isStepClockStopped(rollout) ? 0 : Math.max(0, now - stage.countedUntil);
-  const heldMs = Math.min(getCurrentPlannedStep(rollout).intervalMs, stage.heldMs + elapsedMs);
-  return {
-    ...rollout,
-    suspectedUntil: now,
-    stage: { ...stage, heldMs, countedUntil: Math.max(now, stage.countedUntil) },
-  };
-};
-
-/**
- * True if a metric became suspicious after its step ended, while the canary was scaling up or getting all traffic. The
- * rollout does not advance until the suspicion clears.
- */
-const isBlockedBySuspectMetric = (rollout: Rollout): boolean =>
-  hasStageFlag(rollout.stage, 'blocksOnSuspectMetric') && !rollout.skipsSteps && hasSuspectMetric(rollout);
-
-/**
- * Adds up the time that a step is extended only because a metric is suspicious. All steps share one budget for this
- * time.
- */
-const advanceSuspicionClock = (rollout: Rollout, now: Ms): Rollout => {
-  // Time in which no job was running does not count, because no evidence was collected then.
-  const since = Math.max(rollout.suspectedUntil, rollout.stage.since);
-  const blockedMs = hasSuspectMetric(rollout) && rollout.paused === null ? Math.max(0, now - since) : 0;
-  return { ...rollout, suspectedMs: rollout.suspectedMs + blockedMs, suspectedUntil: now };
-};
-
-/**
  * Makes at most one transition, such as handling a failure or entering the next stage. Returns the same object if
  * nothing changes, which ends the loop in `applyRolloutEvent`.
  */
@@ -202,19 +127,6 @@ const handleStageFailure = (
   if (onFailure !== 'go-on') return rollBackOrHalt(rollout, reason, now);
   const warning = describeIncompleteCleanup(rollout, reason);
   return enterNextStage({ ...rollout, warnings: [...rollout.warnings, warning] }, now);
-};
-
-/**
- * Builds the warning for a cleanup stage that failed. It includes the original values for a manual restore, because the
- * state that holds them is deleted at the end.
- */
-const describeIncompleteCleanup = ({ stage, plan: { target } }: Rollout, reason: Reason): string => {
-  const text = `Cleanup is incomplete (${stage.name}). ${reason.text}`;
-  if (stage.name === 'release-autoscaler' && target.autoscaler !== null)
-    return `${text}. ${describePinnedAutoscaler(target.autoscaler)}`;
-  if (stage.name === 'give-back' && target.pair !== null)
-    return `${text}. ${describeOriginalCanaryDeployment(target, target.pair)}`;
-  return text;
 };
 
 /** True if the canary has too few pods for its weight, as happens when stable is scaled up during a step. */
@@ -362,104 +274,4 @@ const finishStep = (rollout: Rollout, now: Ms): Rollout => {
   const nextStep = passedRollout.step + 1;
   if (nextStep >= passedRollout.plan.steps.length) return enterPhase(passedRollout, 'promoting', now);
   return enterPhase({ ...passedRollout, step: nextStep }, 'progressing', now);
-};
-
-// --- restore hints ------------------------------------------------------------
-
-const getJsonPointerLastKey = (path: string): string =>
-  (path.split('/').at(-1) ?? path).replaceAll('~1', '/').replaceAll('~0', '~');
-
-/** Describes the autoscaler fields that the user must restore by hand if the rollout could not. */
-const describePinnedAutoscaler = (autoscaler: PinnedAutoscaler): string => {
-  const values = autoscaler.fields.map(({ path, was, held }) => {
-    const originalValue = was === null ? 'absent' : JSON.stringify(was);
-    return `${getJsonPointerLastKey(path)} set to ${JSON.stringify(held)} (${originalValue} before the rollout)`;
-  });
-  return `${formatObjectRef(autoscaler.ref)} may still have ${values.join(', and ')}`;
-};
-
-/** Describes the original replicas and images of the user's own canary Deployment. */
-const describeOriginalCanaryDeployment = ({ namespace, canaryDeployment }: Target, pair: ExistingCanary): string => {
-  const images = pair.images.map(({ container, image }) => `${container}=${image}`).join(', ');
-  return `Before the rollout, Deployment ${namespace}/${canaryDeployment} had ${pair.replicas} replicas and ${images}`;
-};
-
-// The functions below implement the `read-stable` stage. Past the point of no return, the version that stable runs
-// decides whether the promotion is finished or undone.
-
-const decideFromStableVersion = (rollout: Rollout, now: Ms): Rollout => {
-  const observation = findFreshObservation(rollout);
-  if (observation === null || observation.progress === null) return rollout;
-  if (isStableDeployedByUser(rollout)) return decideAfterDeployStep(rollout, observation, now);
-  return decideAfterHalt(rollout, observation, now);
-};
-
-/**
- * True if the updated stable failed the analysis or runs a different build. It must then get no traffic again unless a
- * user requests that.
- */
-const wasUpdatedStableRejected = ({ haltedBy }: Rollout): boolean =>
-  haltedBy !== undefined && (haltedBy.metric !== null || haltedBy.code === 'image-moved');
-
-/**
- * Decides how a halted promotion continues. `abort` undoes it. A newer release finishes it if stable is ready or was
- * only interrupted, and undoes it otherwise.
- */
-const decideAfterHalt = (rollout: Rollout, observation: Observation, now: Ms): Rollout => {
-  const { reason, haltedBy } = rollout;
-  if (reason === null) return finishPromotion(rollout, now);
-  const wasInterrupted = observation.stable?.isReleased === true && haltedBy?.code === 'cancelled';
-  const canFinish = (observation.progress?.kind === 'done' || wasInterrupted) && !wasUpdatedStableRejected(rollout);
-  if (reason.code === 'superseded' && canFinish) return finishPromotion(rollout, now);
-  return undoPromotion(rollout, reason, now);
-};
-
-/**
- * Decides how a rollout continues after `until: promotion`. The user's deploy step or GitOps controller updates stable,
- * and the action never writes it. The commit may already be in Git, so a newer release waits for the sync. Only a
- * revert, `abort`, an expired `hold` or a halt ends that wait.
- */
-const decideAfterDeployStep = (rollout: Rollout, observation: Observation, now: Ms): Rollout => {
-  const { reason, haltedBy } = rollout;
-  if (observation.progress?.kind === 'done' && (reason === null || !wasUpdatedStableRejected(rollout)))
-    return finishPromotion(rollout, now);
-  const { stable } = observation;
-  const runsOtherVersion = stable !== null && stable.isReleased !== true;
-  if (reason?.isRevert === true && runsOtherVersion) return undoPromotion(rollout, reason, now);
-  const waitsForSync = reason?.code === 'superseded' && haltedBy === undefined;
-  const stopReason = (waitsForSync ? null : reason) ?? checkHoldExpired(rollout, now);
-  if (stopReason === null) return waitForDeployStep(rollout, now);
-  // A version that was never analysed gets traffic only after the rollout has halted and a user has repeated the
-  // request.
-  if (runsOtherVersion && (isStableOnOldVersion(rollout.plan, stable) || haltedBy !== undefined))
-    return undoPromotion(rollout, stopReason, now);
-  if (stopReason.code === 'hold-expired' && stable?.isReleased === true && !rollout.checks)
-    return waitForDeployStep(rollout, now);
-  const text = runsOtherVersion
-    ? 'Stable runs neither the old version nor the analysed one, so traffic is unchanged. To send all traffic to that version, run `command: abort`'
-    : 'Stable cannot take the traffic, so traffic is unchanged. Deploy the old version or a fix to stable, then run `command: abort`';
-  return enterTerminalPhase(
-    rollout,
-    'halted',
-    { ...stopReason, code: 'stable-not-updated', text: `${stopReason.text}. ${text}` },
-    now,
-  );
-};
-
-const finishPromotion = (rollout: Rollout, now: Ms): Rollout =>
-  enterStageByName({ ...rollout, paused: null, reason: null }, 'stable-ready', now);
-
-const undoPromotion = (rollout: Rollout, reason: Reason, now: Ms): Rollout =>
-  enterStageByName({ ...rollout, reason, paused: null, undoes: true }, 'revert-stable', now);
-
-/**
- * Waits for the user's deploy step, which may still update stable. A sweep leaves the rollout paused, and any other job
- * waits for stable.
- */
-const waitForDeployStep = (rollout: Rollout, now: Ms): Rollout => {
-  if (rollout.checks && rollout.paused !== null) {
-    const text = 'Waiting for the deploy step after `until: promotion` to update stable';
-    return endJobWithRolloutPaused(rollout, rollout.paused.by, { code: 'paused', text, metric: null }, now);
-  }
-  return enterStageByName({ ...rollout, paused: null, reason: null }, 'await-stable', now);
 };

@@ -1,30 +1,19 @@
-import { isBaselineStep, usesStableBaseline } from '../../analysis/baseline.ts';
-import { computeMinStepDuration, getMinRateWindowMs } from '../../analysis/query-windows.ts';
+import { computeMinStepDuration } from '../../analysis/query-windows.ts';
 import { hasCanaryUsers } from '../../model/cohort.ts';
-import { type Effect, type MetricState, RETRY_NEVER, type Rollout, type WriteIntent } from '../../model/rollout.ts';
-import type { SampleRequest } from '../../model/sample.ts';
-import type { MetricSpec } from '../../model/spec.ts';
-import { getStageFlags, hasStageFlag } from '../../model/stage-flags.ts';
+import { type Effect, RETRY_NEVER, type Rollout, type WriteIntent } from '../../model/rollout.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
 import type { Ms } from '../../util/units.ts';
-import { getBypassQueryDueTime, getBypassQueryRangeStart, listBypassMetrics } from './bypass-traffic.ts';
 import { getDrainDeadline } from './drain.ts';
-import { getDrainQueryDueTime, getDrainQueryRangeStart, shouldReadDrainCounters } from './drain-counters.ts';
 import { computeCanaryLoadShare, shouldSendLoad } from './phases/load.ts';
 import { getCurrentPlannedStep } from './phases/progressing.ts';
 import { findSmokeTestResult } from './phases/smoke.ts';
-import { findFreshObservation, isRouteChangeSettling, isTrafficSplitByRouter } from './phases/stage-definition.ts';
 import { listCheckWakeUpTimes, listDueCheckRequests, withDueChecksRequested } from './phases/workflows.ts';
-import { isPodPollDue, needsFinalPodPoll } from './pods.ts';
+import { getPollDueTime, needsClusterPoll, selectPollDepth } from './poll-schedule.ts';
+import { findDueMetricsQuery, listQueryWakeUpTimes } from './query-schedule.ts';
 import { SAVE_RETRY_MS } from './record.ts';
-import {
-  getMeasurementDueTime,
-  getScrapeTimeQueryDueTime,
-  getScrapeTimeQueryRangeStart,
-  needsCurrentWeightOnlyWindow,
-} from './scrapes.ts';
 import { getAutoscalerResizeDueTime, getReplicasForFullLoad } from './sizing.ts';
 import { findStageDefinition, getStageChangeTime, isTerminalPhase } from './stage.ts';
-import { getEarliestAnalysisTime, isStepClockStopped, lacksEndOfStepSample } from './step-gate.ts';
+import { getEarliestAnalysisTime, isStepClockStopped } from './step-gate.ts';
 
 // Decides which effects a rollout needs at the moment: writes, polls, metric queries, saves and timers.
 
@@ -164,93 +153,6 @@ const scheduleMetricsQuery = (rollout: Rollout, now: Ms): Rollout => {
   return query === null ? rollout : addEffect(rollout, { kind: 'query', ...query }, now);
 };
 
-// --- queries ----------------------------------------------------------------
-
-/** The time at which a metric must next be queried. */
-interface MetricDueTime {
-  readonly name: string;
-  readonly dueAt: Ms;
-}
-
-const getMetricDueTime = (rollout: Rollout, spec: MetricSpec, state: MetricState): Ms => {
-  if (spec.kind !== 'measured')
-    return lacksEndOfStepSample(rollout, state) ? Math.min(state.nextAt, rollout.stage.countedUntil) : state.nextAt;
-  if (shouldReadDrainCounters(rollout)) return Math.max(state.nextAt, getDrainQueryDueTime(rollout));
-  const { verifiedAt } = rollout.stage;
-  if (verifiedAt === null || !hasStageFlag(rollout.stage, 'hasConstantWeight')) return Number.POSITIVE_INFINITY;
-  return Math.max(state.nextAt, getMeasurementDueTime(rollout, spec, state, verifiedAt));
-};
-
-/** Returns, for each `query` metric, when to check which pods the provider has scraped at the new weight. */
-const listScrapeTimeQueryDueTimes = (rollout: Rollout): readonly MetricDueTime[] => {
-  const { stage, observation } = rollout;
-  if (stage.verifiedAt === null || !hasStageFlag(stage, 'hasConstantWeight') || observation === null) return [];
-  if (isBaselineStep(rollout) || listBypassMetrics(rollout).length > 0) return [];
-  const dueTimes: MetricDueTime[] = [];
-  for (const spec of rollout.plan.metrics) {
-    const state = rollout.metrics.find(({ name }) => name === spec.name);
-    if (spec.kind !== 'measured' || state === undefined) continue;
-    dueTimes.push({ name: spec.name, dueAt: getScrapeTimeQueryDueTime(rollout, spec, state, stage.verifiedAt) });
-  }
-  return dueTimes;
-};
-
-const listMetricDueTimes = (rollout: Rollout): readonly MetricDueTime[] => {
-  // Queries need a poll that lists the pods. Right after a takeover, there has been none.
-  if (rollout.observation === null) return [];
-  const hasHadRequests = rollout.traffic.firstAt !== null || rollout.traffic.wanted.mirror > 0;
-  if (!hasHadRequests && !isBaselineStep(rollout)) return [];
-  const bypassMetrics = listBypassMetrics(rollout);
-  if (bypassMetrics.length === 0 && getStageFlags(rollout.stage).metrics === 'off') return [];
-
-  const dueTimes: MetricDueTime[] = [];
-  for (const spec of rollout.plan.metrics) {
-    const state = rollout.metrics.find(({ name }) => name === spec.name);
-    if (state === undefined || (isBaselineStep(rollout) && !usesStableBaseline(rollout, spec))) continue;
-    if (bypassMetrics.length === 0) dueTimes.push({ name: spec.name, dueAt: getMetricDueTime(rollout, spec, state) });
-    else if (bypassMetrics.includes(spec.name))
-      dueTimes.push({ name: spec.name, dueAt: Math.max(state.nextAt, getBypassQueryDueTime(rollout)) });
-  }
-  return dueTimes;
-};
-
-/** Lists every time at which a query for a metric's values, or for its scrape times, is due. */
-export const listQueryWakeUpTimes = (rollout: Rollout): readonly Ms[] =>
-  [...listMetricDueTimes(rollout), ...listScrapeTimeQueryDueTimes(rollout)].map(({ dueAt }) => dueAt);
-
-const selectDueMetrics = (dueTimes: readonly MetricDueTime[], now: Ms): readonly string[] =>
-  dueTimes.filter(({ dueAt }) => dueAt <= now).map(({ name }) => name);
-
-const findDueScrapeTimeQuery = (rollout: Rollout, now: Ms): SampleRequest | null => {
-  const metrics = selectDueMetrics(listScrapeTimeQueryDueTimes(rollout), now);
-  if (metrics.length === 0) return null;
-  const { minWindowMs } = rollout.plan.timings;
-  return { metrics, windowMs: minWindowMs, from: getScrapeTimeQueryRangeStart(rollout, now), points: true };
-};
-
-/** Returns the query to send now, or null if none is due. A metric's values take priority over its scrape times. */
-export const findDueMetricsQuery = (rollout: Rollout, now: Ms): SampleRequest | null => {
-  const metrics = selectDueMetrics(listMetricDueTimes(rollout), now);
-  if (metrics.length === 0) return findDueScrapeTimeQuery(rollout, now);
-  const { minWindowMs } = rollout.plan.timings;
-  if (listBypassMetrics(rollout).length > 0)
-    return { metrics, windowMs: minWindowMs, from: getBypassQueryRangeStart(rollout, now) };
-  if (shouldReadDrainCounters(rollout))
-    return { metrics, windowMs: minWindowMs, from: getDrainQueryRangeStart(rollout) };
-
-  const interval = rollout.step >= 0 ? getCurrentPlannedStep(rollout).intervalMs : minWindowMs;
-  const weightAgeMs = now - (rollout.stage.verifiedAt ?? now);
-  const needsCurrentWeightOnly = rollout.plan.metrics.some(
-    (spec) => metrics.includes(spec.name) && needsCurrentWeightOnlyWindow(rollout, spec),
-  );
-  const shortestWindowMs = needsCurrentWeightOnly ? 0 : getMinRateWindowMs(rollout.plan);
-  const windowMs = Math.min(Math.max(weightAgeMs, shortestWindowMs), Math.max(interval, minWindowMs));
-  const sampleTimes = rollout.metrics
-    .filter(({ name }) => metrics.includes(name))
-    .map(({ sampledAt }) => sampledAt ?? rollout.stage.since);
-  return { metrics, windowMs, from: Math.min(...sampleTimes) - minWindowMs };
-};
-
 // --- the timer --------------------------------------------------------------
 
 /**
@@ -303,76 +205,4 @@ const scheduleWakeUpTimer = (rollout: Rollout, now: Ms): Rollout => {
   const keptEffects = rollout.open.filter((effect) => effect.kind !== 'wake' || effect.at === at);
   if (isSet) return { ...rollout, open: keptEffects };
   return addEffect({ ...rollout, open: keptEffects }, { kind: 'wake', at }, now);
-};
-
-// The functions below decide when the cluster is polled, and how much of it is read.
-
-const needsClusterPoll = (rollout: Rollout): boolean => {
-  const hasWrite = findStageDefinition(rollout)?.intent(rollout) !== null;
-  return !hasWrite || rollout.stage.write.kind === 'done' || hasStageFlag(rollout.stage, 'holdsStep');
-};
-
-/**
- * Returns the time between two polls of the cluster. Polls are frequent at the start of a stage and then back off.
- * During a step, they are as frequent as the API request budget allows.
- */
-const getPollIntervalMs = (rollout: Rollout, now: Ms): Ms => {
-  const { stage } = rollout;
-  if (needsFullPollForBackend(rollout)) return 200;
-  if (hasSuspectedCounterReset(rollout)) return 1_000;
-  if (stage.name === 'settle' || isRouteChangeSettling(rollout, now)) return getSettlingPollIntervalMs(rollout);
-  if (hasStageFlag(stage, 'pollsSlowly') || (stage.name === 'drain' && isTrafficSplitByRouter(rollout)))
-    return rollout.plan.timings.observeMs;
-  const age = now - stage.since;
-  if (age < 30_000 && hasStageFlag(stage, 'isTrafficReturn') && stage.verifiedAt !== null) return 500;
-  if (age < 1_000 && hasStageFlag(stage, 'pollsQuicklyAtStart')) return 100;
-  if (age < 5_000) return 200;
-  if (age < 30_000) return 500;
-  return age < 60_000 ? 2_000 : 5_000;
-};
-
-/**
- * Returns the poll interval while a route change settles, which takes minutes on some routers. No poll can shorten this
- * wait. One poll comes early, because a controller that reverts the change usually does so soon. Another falls in the
- * last second, so that the next stage starts from fresh data.
- */
-const getSettlingPollIntervalMs = ({ stage, lookedAt, plan: { timings } }: Rollout): Ms => {
-  const from = getStageChangeTime(stage);
-  const leftMs = from + (stage.name === 'settle' ? timings.standMs : timings.settleMs) - lookedAt;
-  return lookedAt - from < 1_000 ? 1_000 : Math.max(1_000, Math.min(timings.observeMs, leftMs - 900));
-};
-
-/**
- * True if the router reports a problem with a backend, and the last light poll cannot show which Service is affected.
- */
-const needsFullPollForBackend = ({ stage, observation }: Rollout): boolean =>
-  hasStageFlag(stage, 'holdsStep') &&
-  observation?.verification?.kind === 'pending' &&
-  observation.verification.taken === true &&
-  observation.canary?.endpoints === null;
-
-/** True if a counter decreased, and a poll must check whether its pod restarted. */
-const hasSuspectedCounterReset = ({ metrics }: Rollout): boolean => metrics.some(({ doubts }) => doubts.length > 0);
-
-const getPollDueTime = (rollout: Rollout, now: Ms): Ms => {
-  const changedAt = getStageChangeTime(rollout.stage);
-  const isChangeExpected = !hasStageFlag(rollout.stage, 'holdsStep') || rollout.stage.write.kind === 'done';
-  const isFirstPollAfterChange =
-    findFreshObservation(rollout) === null && rollout.lookedAt <= changedAt && isChangeExpected;
-  const settledAt = rollout.stage.since + rollout.plan.timings.standMs;
-  // The `settle` stage ends with the first poll after its wait, so that poll is sent at once.
-  const isFinalSettlePoll = rollout.stage.name === 'settle' && now >= settledAt && rollout.lookedAt <= settledAt;
-  if (isFirstPollAfterChange || isFinalSettlePoll || needsFinalPodPoll(rollout)) return now;
-  return rollout.lookedAt + getPollIntervalMs(rollout, now);
-};
-
-const selectPollDepth = (rollout: Rollout, now: Ms): Extract<Effect, { kind: 'observe' }>['depth'] => {
-  const { stage } = rollout;
-  const needsPods =
-    hasSuspectedCounterReset(rollout) ||
-    isPodPollDue(rollout, now) ||
-    hasStageFlag(stage, 'readsPods') ||
-    (hasStageFlag(stage, 'readsPodsIfSplitByPods') && rollout.plan.abilities.unit === 'pods');
-  if (needsPods) return 'pods';
-  return hasStageFlag(stage, 'holdsStep') && !needsFullPollForBackend(rollout) ? 'light' : 'full';
 };

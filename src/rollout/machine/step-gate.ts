@@ -1,18 +1,18 @@
-import { computeScrapedPodShare } from '../../analysis/step-traffic.ts';
-import { hasMatchCohort, isCountingCohortTraffic } from '../../model/cohort.ts';
+import { isCountingCohortTraffic } from '../../model/cohort.ts';
 import type { PlannedStep } from '../../model/plan.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { MetricState, Rollout, Wait } from '../../model/rollout.ts';
 import type { MetricSpec } from '../../model/spec.ts';
 import { hasStageFlag } from '../../model/stage-flags.ts';
-import { formatCount, formatDuration, formatWeight } from '../../util/format.ts';
-import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../util/units.ts';
+import { formatCount, formatDuration } from '../../util/format.ts';
+import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 import {
   describeMissingProviderData,
   getProviderDataReadyTime,
   hasDataForCurrentWeight,
   isAwaitingDelayedData,
 } from './delayed-providers.ts';
+import { checkObservedShare, MIN_MEANINGFUL_REQUESTS } from './observed-share.ts';
 import { describeFirstLoadAnalysisWait } from './phases/load.ts';
 import { checkCanaryIdleAfterSwitch, listBaselineWaits } from './switch-gate.ts';
 
@@ -256,117 +256,4 @@ const withLikelyNoDataCauses = (rollout: Rollout, reason: Reason): Reason => {
     ...reason,
     text: `${reason.text}. Stable served ${formatCount(state.step.stable.requests)} requests in that time. ${causes}`,
   };
-};
-
-// The functions below compute the canary's observed share of the traffic, and check it against the weight.
-
-/**
- * This many requests are enough to reveal a serious fault. If this many were expected and none arrived, that is not
- * chance.
- */
-const MIN_MEANINGFUL_REQUESTS = 20;
-
-/** Returns the first metric that counts requests. The canary's traffic share is measured with it. */
-const findTrafficShareMetric = ({ plan, metrics }: Rollout): MetricState | undefined => {
-  const countedSpec = plan.metrics.find(({ kind }) => kind !== 'measured');
-  return metrics.find(({ name }) => name === countedSpec?.name);
-};
-
-/**
- * Returns the canary's share of the request rate, or null if a version has not been counted yet. Rates are used
- * because, in a short step, one version may have been counted for a scrape longer than the other.
- */
-const computeCanaryRateShare = ({ share, shareMs }: MetricState): number | null => {
-  // A state saved by an earlier version of the action has no counting periods, so plain counts are used.
-  if (shareMs === undefined) return share.canary / (share.canary + share.stable);
-  if (shareMs.canary === 0 || shareMs.stable === 0) return null;
-  const canaryRate = share.canary / shareMs.canary;
-  const stableRate = share.stable / shareMs.stable;
-  return canaryRate / (canaryRate + stableRate);
-};
-
-export const computeObservedShare = (
-  rollout: Rollout,
-): {
-  readonly share: BasisPoints;
-  readonly canary: number;
-  readonly requests: number;
-  readonly scrapes: number;
-} | null => {
-  const state = findTrafficShareMetric(rollout);
-  if (state === undefined) return null;
-  const requests = state.share.canary + state.share.stable;
-  const canaryShare = computeCanaryRateShare(state);
-  if (requests === 0 || state.shareScrapes === 0 || canaryShare === null) return null;
-  const { canary } = state.share;
-  const share = Math.round(canaryShare * ALL_TRAFFIC);
-  return { share, canary, requests, scrapes: state.shareScrapes };
-};
-
-/**
- * Returns the lowest canary share that the counts allow. The share by rate is too high if one sample spans the time
- * before the canary grew. The share by count is too high if stable was counted for a shorter time. Both are too high if
- * the provider lacks some of stable's pods.
- */
-const computeShareLowerBound = (rollout: Rollout, state: MetricState): number => {
-  const { canary, stable } = state.share;
-  const share = Math.min(canary / (canary + stable), computeCanaryRateShare(state) ?? 1);
-  return share / (share + (1 - share) / computeScrapedPodShare(rollout, state, 'stable'));
-};
-
-/**
- * The model of one client that keeps its connection to the canary: its requests per second, and the bounds on the
- * traffic share that it may explain.
- */
-const STICKY_CLIENT = { rps: 2, least: 0.08, most: 0.4 } as const;
-
-const computeRequestsPerSecond = ({ share, shareMs }: MetricState): number =>
-  (1000 * (share.canary + share.stable)) / Math.max(1, shareMs?.canary ?? 0, shareMs?.stable ?? 0);
-
-const estimateStickyClientShare = (state: MetricState): number =>
-  Math.min(STICKY_CLIENT.most, Math.max(STICKY_CLIENT.least, STICKY_CLIENT.rps / computeRequestsPerSecond(state)));
-
-/**
- * Checks the canary's observed traffic share against its weight (verification level V3). A higher share, or no request
- * where at least 20 were expected, means that the weight is not in effect. A lower share is only reported, because
- * traffic may bypass the route to stable.
- *
- * The tolerance is at least three percentage points or four standard errors. It also allows for the versions' samples
- * being one and a half scrapes apart.
- */
-const checkObservedShare = (rollout: Rollout): Reason | null => {
-  const observed = computeObservedShare(rollout);
-  const state = findTrafficShareMetric(rollout);
-  const { steps, abilities, target } = rollout.plan;
-  if ((steps[rollout.step]?.mirror ?? 0) > 0 || isCountingCohortTraffic(rollout) || state === undefined) return null;
-  // If the canary's own pods serve the preview, the testers' requests add to its share, so the share cannot be checked.
-  if (observed === null || abilities.unit === 'pods' || (target.preview?.own === null && !hasMatchCohort(target)))
-    return null;
-  const spec = rollout.plan.metrics.find(({ name }) => name === state.name);
-  const isPreset = spec?.kind !== 'measured' && spec?.signals !== undefined;
-  // Partial counts, as from several worker processes behind one metrics port, give no reliable share.
-  if (isPreset && state.isPartial === true) return null;
-  const expectedShare = rollout.traffic.wanted.canary / ALL_TRAFFIC;
-  // With `sticky`, the router splits clients and not requests. If every client is busy, the sample has few clients.
-  const isSticky = target.sticky !== undefined;
-  const draws = isSticky
-    ? Math.min(observed.requests, computeRequestsPerSecond(state) / STICKY_CLIENT.rps)
-    : observed.requests;
-  const standardError = Math.sqrt((expectedShare * (1 - expectedShare)) / draws);
-  const minTolerance = isPreset || isSticky ? estimateStickyClientShare(state) : 0.03;
-  const tolerance =
-    Math.max(minTolerance, 4 * standardError) + (1.5 * expectedShare * (1 - expectedShare)) / observed.scrapes;
-  const buildUnconfirmedReason = (text: string): Reason => ({ code: 'weight-not-confirmed', metric: null, text });
-  if (computeShareLowerBound(rollout, state) > expectedShare + tolerance) {
-    return buildUnconfirmedReason(
-      `The canary weight is ${formatWeight(rollout.traffic.wanted.canary)}, but the canary received ${formatWeight(observed.share)} of ${formatCount(observed.requests)} requests`,
-    );
-  }
-  // A preset detects a canary without requests with its own signal, whose message also lists the other causes.
-  if (!isPreset && observed.canary === 0 && !isSticky && expectedShare * observed.requests >= MIN_MEANINGFUL_REQUESTS) {
-    return buildUnconfirmedReason(
-      `The canary weight is ${formatWeight(rollout.traffic.wanted.canary)}, but the canary received none of ${formatCount(observed.requests)} requests`,
-    );
-  }
-  return null;
 };

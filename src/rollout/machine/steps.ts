@@ -3,7 +3,7 @@ import type { MetricState, Rollout, StepMetric, StepRecord } from '../../model/r
 import { hasStageFlag } from '../../model/stage-flags.ts';
 import type { VerificationLevel } from '../../model/traffic.ts';
 import type { Ms, VersionRole } from '../../util/units.ts';
-import { computeObservedShare } from './step-gate.ts';
+import { computeObservedShare } from './observed-share.ts';
 
 /** Updates the running step's record, which the report shows. Any verdict other than `running` closes the record. */
 export const updateStepRecord = (rollout: Rollout, now: Ms, verdict: StepRecord['verdict'] = 'running'): Rollout => {
