@@ -2,6 +2,11 @@ import type { Rollout, WriteIntent, WriteOutcome } from '../../model/rollout.ts'
 import { findApplicationStep } from '../machine/phases/application.ts';
 import type { ReconcileContext } from './context.ts';
 
+const getTaskLogGroup = ({ phase }: Rollout): string => {
+  if (phase === 'preparing') return 'Prepare';
+  return phase === 'promoting' ? 'Promote' : 'Roll back';
+};
+
 /**
  * Runs the application's tasks that belong to a write. Returns null if there are none or all are done, in which case
  * the write itself follows.
@@ -16,7 +21,7 @@ export const runApplicationTasks = async (
   if (createsPods && rollout.phase === 'preparing') return (await application?.restoreEnv(rollout)) ?? null;
   const step = findApplicationStep(intent);
   if (step === null || application === undefined) return null;
-  const group = rollout.phase === 'preparing' ? 'Prepare' : rollout.phase === 'promoting' ? 'Promote' : 'Roll back';
+  const group = getTaskLogGroup(rollout);
   return application.advance(rollout, step, {
     isWanted,
     log: (text) => log({ at: clock.now(), group, level: 'info', text }),

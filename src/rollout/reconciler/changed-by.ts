@@ -9,11 +9,13 @@ import type { KubeObject, ObjectCache } from '../../kube/objects/objects.ts';
 import type { Target } from '../../model/plan.ts';
 import type { TrafficRouter } from '../../ports/traffic-router.ts';
 
-const findNewestWriter = (writers: readonly FieldWriter[]): FieldWriter | null =>
-  writers.reduce<FieldWriter | null>(
-    (newest, writer) => (newest === null || writer.at > newest.at ? writer : newest),
-    null,
-  );
+const findNewestWriter = (writers: readonly FieldWriter[]): FieldWriter | null => {
+  let newest: FieldWriter | null = null;
+  for (const writer of writers) {
+    if (newest === null || writer.at > newest.at) newest = writer;
+  }
+  return newest;
+};
 
 /**
  * Finds the last other client that wrote one of these fields, such as `spec.replicas`, after this action did. A known
@@ -41,10 +43,11 @@ export const findWhoChangedRoute = (
   cache: ObjectCache,
   target: Target,
 ): string | null => {
-  const writers = Object.entries(router.fields(cache, target)).flatMap(([key, fields]) => {
+  const writers: FieldWriter[] = [];
+  for (const [key, fields] of Object.entries(router.fields(cache, target))) {
     const object = cache.objects.get(key) ?? null;
     const writer = object === null ? null : findLastForeignWriter(object, fields);
-    return writer === null ? [] : [writer];
-  });
+    if (writer !== null) writers.push(writer);
+  }
   return findNewestWriter(writers)?.manager ?? null;
 };

@@ -39,28 +39,23 @@ export const buildClaimRequest = (
 ): WriteRequest | null => {
   const object = getCachedObject(cache, ref);
   if (object === null) return null;
-  const missingTokens = tokens.filter((token) => readFencingToken(object, token) !== token.value);
-  if (missingTokens.length === 0) return null;
+  const tokensToWrite = tokens.filter((token) => readFencingToken(object, token) !== token.value);
+  if (tokensToWrite.length === 0) return null;
+
+  const operations = [buildTestOperation('/metadata/uid', object.metadata.uid ?? '')];
+  if (tokensToWrite.some((token) => readFencingToken(object, token) === null))
+    operations.push(buildTestOperation('/metadata/resourceVersion', object.metadata.resourceVersion ?? ''));
+  for (const token of tokensToWrite) {
+    const currentValue = readFencingToken(object, token);
+    if (currentValue !== null)
+      operations.push(buildTestOperation(buildFencingTokenPath(object.kind, token), currentValue));
+  }
+
   const field = getFencingTokenField(object.kind);
-  const mapCreation: readonly PatchOperation[] =
-    object.metadata[field] === undefined ? [buildAddOperation(`/metadata/${field}`, {})] : [];
-  const additions = missingTokens.map((token) =>
-    buildAddOperation(buildFencingTokenPath(object.kind, token), token.value),
-  );
-  const currentValues = missingTokens.map(
-    (token) => [buildFencingTokenPath(object.kind, token), readFencingToken(object, token)] as const,
-  );
-  const tests = currentValues.flatMap(([path, value]) => (value === null ? [] : [buildTestOperation(path, value)]));
-  const versionTest = currentValues.every(([, value]) => value !== null)
-    ? []
-    : [buildTestOperation('/metadata/resourceVersion', object.metadata.resourceVersion ?? '')];
-  return buildJsonPatchRequest(ref, [
-    buildTestOperation('/metadata/uid', object.metadata.uid ?? ''),
-    ...versionTest,
-    ...tests,
-    ...mapCreation,
-    ...additions,
-  ]);
+  if (object.metadata[field] === undefined) operations.push(buildAddOperation(`/metadata/${field}`, {}));
+  for (const token of tokensToWrite)
+    operations.push(buildAddOperation(buildFencingTokenPath(object.kind, token), token.value));
+  return buildJsonPatchRequest(ref, operations);
 };
 
 /**
@@ -107,6 +102,10 @@ const buildFencingTokenTests = (object: KubeObject, tokens: readonly FencingToke
  */
 export const isRollbackDisabled = (object: KubeObject | null, guard: FencingGuard): boolean =>
   object !== null && readFencingToken(object, guard.wayBack) !== guard.wayBack.value;
+
+/** Returns a list with the canary's Service, or an empty list if the rollout needs none. */
+export const listCanaryServiceRefs = ({ namespace, canaryService }: Target): readonly ObjectRef[] =>
+  canaryService === null ? [] : [createObjectRef(SERVICE, namespace, canaryService)];
 
 /**
  * Builds the patch that points the canary Service at stable's pods, for when the weights cannot be changed. As a

@@ -109,11 +109,10 @@ export const runFirstRelease = (
       const text = `Could not confirm that ${name} was created: ${response.problem}. Check whether it exists, then re-run the job`;
       return buildResult({ status: 'halted', code: 'cluster-unreachable', text });
     }
-    if ('why' in response.value)
-      return toJobResult(
-        buildRejection(response.value.code, `Could not create ${name}: ${response.value.why}`, subject),
-      );
-    return buildResult(await awaitReadyOrRollBack(input, prepared.request, response.value, checkLockLoss));
+    const creation = response.value;
+    if (creation.kind === 'rejected')
+      return toJobResult(buildRejection(creation.code, `Could not create ${name}: ${creation.why}`, subject));
+    return buildResult(await awaitReadyOrRollBack(input, prepared.request, creation.deployment, checkLockLoss));
   });
 
 /**
@@ -169,8 +168,8 @@ const removeUnreadyFirstRelease = async (
   // The Deployment is kept if it is ready, or if its status cannot be read.
   if (read.kind !== 'read' || input.workload.isUnchanged(read.cache, request))
     return removeFirstReleaseLabel(input, created.ref);
-  const keepReason = await removeUnlessChanged(input, created);
-  const detail = keepReason === null ? ' and never became ready. Replacing it' : `. It is kept because ${keepReason}`;
+  const removal = await removeUnlessChanged(input, created);
+  const detail = removal.ok ? ' and never became ready. Replacing it' : `. It is kept because ${removal.problem}`;
   logFirstReleaseInfo(input, `${formatObjectRef(created.ref)} was created by an earlier first release${detail}`);
 };
 
@@ -184,10 +183,8 @@ const createFirstReleaseResultBuilder = (
   const startedAt = clock.now();
   return ({ status, code, text, pods = [] }) => {
     logFirstReleaseInfo(input, text);
-    const [reason, times] = [
-      { code, text, metric: null },
-      { startedAt, finishedAt: clock.now() },
-    ];
+    const reason = { code, text, metric: null };
+    const times = { startedAt, finishedAt: clock.now() };
     return {
       outcome: { kind: 'first-release', status, reason, subject, rolloutId, times, findings, role: null },
       pods,
@@ -239,7 +236,9 @@ const toCreatedDeployment = (ref: ObjectRef, object: KubeObject): CreatedDeploym
   spec: serialiseSpecWithoutReplicas(object),
 });
 
-type CreationResult = CreatedDeployment | { readonly code: ReasonCode; readonly why: string };
+type CreationResult =
+  | { readonly kind: 'created'; readonly deployment: CreatedDeployment }
+  | { readonly kind: 'rejected'; readonly code: ReasonCode; readonly why: string };
 
 /**
  * Creates the Deployment, and retries if the response is lost. If the retry finds an existing Deployment, its field
@@ -256,9 +255,10 @@ const createFirstDeployment = (
       dryRun: false,
       signal: createRequestTimeoutSignal(),
     });
-    if (response.kind === 'ok') return ok(toCreatedDeployment(ref, response.value));
+    if (response.kind === 'ok') return ok({ kind: 'created', deployment: toCreatedDeployment(ref, response.value) });
     if (response.kind === 'unreachable' || response.kind === 'throttled') return problem(response.message);
-    if (response.kind !== 'conflict') return ok({ code: 'refused-by-cluster', why: response.message } as const);
+    if (response.kind !== 'conflict')
+      return ok({ kind: 'rejected', code: 'refused-by-cluster', why: response.message });
     const readResult = isRetry ? await cluster.read(ref, createRequestTimeoutSignal()) : null;
     const desiredTemplate = version.kind === 'manifest' ? version.template : null;
     if (
@@ -266,18 +266,23 @@ const createFirstDeployment = (
       hasOwnFieldManager(readResult.value) &&
       toCanonicalJson(getPodTemplate(readResult.value)) === toCanonicalJson(desiredTemplate)
     )
-      return ok(toCreatedDeployment(ref, readResult.value));
-    return ok({ code: 'object-exists', why: 'another client has just created it. Re-run the job' } as const);
+      return ok({ kind: 'created', deployment: toCreatedDeployment(ref, readResult.value) });
+    return ok({ kind: 'rejected', code: 'object-exists', why: 'another client has just created it. Re-run the job' });
   });
 
 // --- wait ---------------------------------------------------------------------
 
 /** The reason why the Deployment must be deleted, with its pods as they were last read. */
 interface ReadinessFailure {
+  readonly kind: 'not-ready';
   readonly code: 'cancelled' | 'canary-not-ready';
   readonly why: string;
   readonly pods: readonly KubeObject[];
 }
+
+type ReadinessResult =
+  /** The Deployment became ready or was deleted by another client, so there is nothing to roll back. */
+  { readonly kind: 'ended'; readonly end: FirstReleaseEnd } | ReadinessFailure | { readonly kind: 'lock-lost' };
 
 const awaitReadyOrRollBack = async (
   input: FirstReleaseInput,
@@ -288,30 +293,31 @@ const awaitReadyOrRollBack = async (
   const waitResult = await awaitDeploymentReady(input, request, created, checkLockLoss);
   const lossReason = await checkLockLoss();
   // A run that has lost the lock must make no further writes.
-  if (waitResult === null || lossReason !== null)
+  if (waitResult.kind === 'lock-lost' || lossReason !== null)
     return {
       status: 'halted',
       code: 'lock-lost',
       text: `Lost the lock: ${lossReason}. ${formatObjectRef(created.ref)} is left unchanged`,
     };
-  const end = 'status' in waitResult ? waitResult : await rollBackFirstRelease(input, created, waitResult);
+  const end = waitResult.kind === 'ended' ? waitResult.end : await rollBackFirstRelease(input, created, waitResult);
   await removeFirstReleaseLabel(input, created.ref);
   return end;
 };
 
-/** Polls until the Deployment is ready, fails, times out or the run is cancelled. Returns null if the lock was lost. */
+/** Polls until the Deployment is ready, fails or times out, or until the run is cancelled or loses the lock. */
 const awaitDeploymentReady = async (
   input: FirstReleaseInput,
   request: WorkloadRequest,
   created: CreatedDeployment,
   checkLockLoss: LockLossCheck,
-): Promise<FirstReleaseEnd | ReadinessFailure | null> => {
+): Promise<ReadinessResult> => {
   const { cluster, clock, workload, cancelled, spec } = input;
   const name = formatObjectRef(created.ref);
   const until = clock.now() + spec.readyTimeoutMs;
   let cache = EMPTY_CACHE;
   let lastLogged = '';
   const buildFailure = (code: ReadinessFailure['code'], why: string): ReadinessFailure => ({
+    kind: 'not-ready',
     code,
     why,
     pods: listDeploymentPods(cache, created),
@@ -329,14 +335,14 @@ const awaitDeploymentReady = async (
     );
     if (read.kind === 'read') {
       cache = read.cache;
-      if (getCachedObject(cache, created.ref)?.metadata.uid !== created.uid)
-        return { status: 'rolled-back', code: 'stable-changed', text: `${name} was deleted before it became ready` };
-      if (workload.isUnchanged(cache, request))
-        return {
-          status: 'promoted',
-          code: 'completed',
-          text: `${name} was created and is ready. This was the first release, so there was no canary analysis`,
-        };
+      if (getCachedObject(cache, created.ref)?.metadata.uid !== created.uid) {
+        const text = `${name} was deleted before it became ready`;
+        return { kind: 'ended', end: { status: 'rolled-back', code: 'stable-changed', text } };
+      }
+      if (workload.isUnchanged(cache, request)) {
+        const text = `${name} was created and is ready. This was the first release, so there was no canary analysis`;
+        return { kind: 'ended', end: { status: 'promoted', code: 'completed', text } };
+      }
       const podProblem = describePodProblem();
       if (podProblem !== lastLogged) logFirstReleaseInfo(input, podProblem);
       lastLogged = podProblem;
@@ -350,7 +356,7 @@ const awaitDeploymentReady = async (
       );
     await clock.sleepUntil(Math.min(until, clock.now() + POLL_INTERVAL_MS), cancelled).catch(() => undefined);
   }
-  return null;
+  return { kind: 'lock-lost' };
 };
 
 const listDeploymentPods = (
@@ -376,28 +382,30 @@ const rollBackFirstRelease = async (
   { code, why, pods: failedPods }: ReadinessFailure,
 ): Promise<FirstReleaseEnd> => {
   const pods = await readPodNotes(input.cluster, failedPods, AbortSignal.timeout(POD_NOTES_TIMEOUT_MS)).catch(() => []);
-  const keepReason = await removeUnlessChanged(input, created);
+  const removal = await removeUnlessChanged(input, created);
   const prefix = `${why}. ${formatObjectRef(created.ref)}`;
-  if (keepReason !== null)
-    return { status: 'halted', code, text: `${prefix} was not deleted because ${keepReason}. Fix or delete it`, pods };
+  if (!removal.ok) {
+    const text = `${prefix} was not deleted because ${removal.problem}. Fix or delete it`;
+    return { status: 'halted', code, text, pods };
+  }
   return { status: code === 'cancelled' ? 'aborted' : 'rolled-back', code, text: `${prefix} was deleted`, pods };
 };
 
 /**
- * Deletes the Deployment unless another client has changed it. Returns null if it is deleted or being deleted, and
- * otherwise why it was kept.
+ * Deletes the Deployment unless another client has changed it. Succeeds if it is deleted or being deleted, and
+ * otherwise returns why it was kept.
  */
 const removeUnlessChanged = async (
   { cluster, clock }: FirstReleaseInput,
   { ref, ...created }: CreatedDeployment,
-): Promise<string | null> => {
+): Promise<Result<null, string>> => {
   const giveUpAt = clock.now() + DELETION_TIMEOUT_MS;
-  const result = await retryUntilOk<string | null>(clock, RETRIES, async () => {
+  const result = await retryUntilOk<'deleted' | 'changed'>(clock, RETRIES, async () => {
     const readResult = await cluster.read(ref, createRequestTimeoutSignal());
-    if (readResult.kind !== 'ok') return readResult.kind === 'missing' ? ok(null) : problem(readResult.message);
+    if (readResult.kind !== 'ok') return readResult.kind === 'missing' ? ok('deleted') : problem(readResult.message);
     const { uid, resourceVersion } = readResult.value.metadata;
-    if (uid !== created.uid) return ok(null);
-    if (serialiseSpecWithoutReplicas(readResult.value) !== created.spec) return ok('another client has changed it');
+    if (uid !== created.uid) return ok('deleted');
+    if (serialiseSpecWithoutReplicas(readResult.value) !== created.spec) return ok('changed');
     const preconditions = { uid: uid ?? '', resourceVersion: resourceVersion ?? '' };
     // With foreground deletion, the Deployment disappears only after its pods have.
     const body = { apiVersion: 'v1', kind: 'DeleteOptions', preconditions, propagationPolicy: 'Foreground' };
@@ -410,7 +418,8 @@ const removeUnlessChanged = async (
       await sleepIgnoringCancellation(clock, POLL_INTERVAL_MS);
       if ((await cluster.read(ref, createRequestTimeoutSignal())).kind === 'missing') break;
     }
-    return ok(null);
+    return ok('deleted');
   });
-  return result.ok ? result.value : result.problem;
+  if (!result.ok) return result;
+  return result.value === 'changed' ? problem('another client has changed it') : ok(null);
 };

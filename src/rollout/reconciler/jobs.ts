@@ -65,9 +65,8 @@ const startJobCheck = async (
     stateUid: state.value.metadata.uid ?? '',
   };
   const response = await cluster.send(buildCheckJobCreateRequest(check, order), { dryRun: false, signal });
-  return response.kind === 'ok' || response.kind === 'conflict'
-    ? { kind: 'job', state: 'asked', why: null }
-    : toCheckErrorOutcome(response);
+  if (response.kind !== 'ok' && response.kind !== 'conflict') return toCheckErrorOutcome(response);
+  return { kind: 'job', state: 'asked', why: null };
 };
 
 /**
@@ -84,13 +83,11 @@ export const pollJobCheck = async (
   const ref = buildCheckJobRef(plan.target, file, step);
   const job = await cluster.read(ref, signal);
   if (cancels) {
-    const response =
-      job.kind === 'ok'
-        ? await cluster.send(buildCheckJobDeleteRequest(ref, job.value), { dryRun: false, signal })
-        : job;
-    return response.kind === 'ok' || response.kind === 'missing'
-      ? { kind: 'cancelled' }
-      : toCheckErrorOutcome(response);
+    if (job.kind === 'missing') return { kind: 'cancelled' };
+    if (job.kind !== 'ok') return toCheckErrorOutcome(job);
+    const response = await cluster.send(buildCheckJobDeleteRequest(ref, job.value), { dryRun: false, signal });
+    if (response.kind === 'ok' || response.kind === 'missing') return { kind: 'cancelled' };
+    return toCheckErrorOutcome(response);
   }
   if (job.kind === 'ok') {
     const pods = await cluster.list(buildJobPodsRef(ref), signal);
@@ -98,9 +95,8 @@ export const pollJobCheck = async (
   }
   if (job.kind !== 'missing') return toCheckErrorOutcome(job);
   const requestedCheck = workflows.find((candidate) => candidate.file === file && candidate.step === step);
-  return requestedCheck?.state === 'asked'
-    ? startJobCheck(context, plan, requestedCheck, signal)
-    : { kind: 'unasked', why: 'it was deleted before it finished', final: true };
+  if (requestedCheck?.state === 'asked') return startJobCheck(context, plan, requestedCheck, signal);
+  return { kind: 'unasked', why: 'it was deleted before it finished', final: true };
 };
 
 /**
@@ -140,9 +136,8 @@ export const listFailedJobCheckPods = async (
     buildJobPodsRef(buildCheckJobRef(rollout.plan.target, failedCheck.file, failedCheck.step)),
     signal,
   );
-  return pods.kind === 'ok'
-    ? pods.value.filter((pod) => asBuiltInKind('Pod', pod).status?.phase !== 'Succeeded').slice(0, 1)
-    : [];
+  if (pods.kind !== 'ok') return [];
+  return pods.value.filter((pod) => asBuiltInKind('Pod', pod).status?.phase !== 'Succeeded').slice(0, 1);
 };
 
 /**

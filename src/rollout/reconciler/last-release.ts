@@ -46,10 +46,10 @@ const buildLastReleaseRecord = (
   if (!rollout.undoes) return { ...pickRunAttempt(run), ...(isRollbackRelease(target) && { isRollback: true }) };
   // If `command: rollback` is undone, its ReplicaSet is not marked as abandoned. That version has served before, and
   // remains a valid rollback target.
-  const abandoned = isRollbackRelease(target) ? [] : (workload.revisionsOfRelease?.(cache, target) ?? []);
-  return abandoned.length === 0
-    ? null
-    : { ...previous, abandoned: [...new Set([...(previous.abandoned ?? []), ...abandoned])] };
+  if (isRollbackRelease(target)) return null;
+  const abandoned = workload.revisionsOfRelease?.(cache, target) ?? [];
+  if (abandoned.length === 0) return null;
+  return { ...previous, abandoned: [...new Set([...(previous.abandoned ?? []), ...abandoned])] };
 };
 
 const buildLastReleaseOperations = (stable: KubeObject, record: LastRelease): readonly PatchOperation[] => {
@@ -75,7 +75,6 @@ export const withLastReleaseAnnotation = (
   const stable = getCachedObject(cache, ref);
   if (rollout.phase !== 'promoting' || stable === null || toCacheKey(request.ref) !== toCacheKey(ref)) return request;
   const record = buildLastReleaseRecord(context, rollout, cache, parseLastReleaseAnnotation(stable));
-  return record === null || !Array.isArray(request.body)
-    ? request
-    : { ...request, body: [...request.body, ...buildLastReleaseOperations(stable, record)] };
+  if (record === null || !Array.isArray(request.body)) return request;
+  return { ...request, body: [...request.body, ...buildLastReleaseOperations(stable, record)] };
 };

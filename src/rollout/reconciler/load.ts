@@ -13,7 +13,7 @@ import {
 import type { Plan } from '../../model/plan.ts';
 import type { Sample } from '../../model/sample.ts';
 import type { LoadTarget } from '../../ports/load-sender.ts';
-import type { Ms, VersionRole } from '../../util/units.ts';
+import { type Ms, ok, problem, type Result, type VersionRole } from '../../util/units.ts';
 import type { ReconcileContext } from './context.ts';
 import { resolvePodPort } from './smoke.ts';
 import { describeCanaryOnlyRequestLoss, type LoadAttempt, MAX_COMPARED_ROUNDS } from './unsent-load.ts';
@@ -43,13 +43,15 @@ export interface LoadGenerator {
   annotate(sample: Sample): Sample;
 }
 
+type PodListResult = Result<readonly KubeObject[], string>;
+
 interface GeneratorState {
   readonly context: LoadContext;
   readonly target: Plan['target'];
   readonly load: PlannedLoad;
   /** Aborts the generated requests that are in flight. */
   readonly stopSignal: AbortSignal;
-  readonly lists: Map<VersionRole, { readonly at: Ms; readonly pods: Promise<readonly KubeObject[] | string> }>;
+  readonly lists: Map<VersionRole, { readonly at: Ms; readonly pods: Promise<PodListResult> }>;
   /** For each pod, when it got its first generated request, and how many it has responded to. */
   readonly pods: Map<string, { readonly since: Ms; answered: number }>;
   /**
@@ -81,16 +83,15 @@ const listVersionPods = (
   version: VersionRole,
   cache: ObjectCache,
   since: Ms,
-): Promise<readonly KubeObject[] | string> => {
+): Promise<PodListResult> => {
   const { cluster, workload, clock } = state.context;
   const cachedList = state.lists.get(version);
   if (cachedList !== undefined && cachedList.at >= since) return cachedList.pods;
   const signal = AbortSignal.any([state.stopSignal, AbortSignal.timeout(POD_LIST_TIMEOUT_MS)]);
   const pods = cluster.list(workload.podsOf(cache, state.target, version), signal).then((listResult) => {
     if (listResult.kind !== 'ok' || !listResult.value.some(isReadyConditionTrue)) state.lists.delete(version);
-    return listResult.kind === 'ok'
-      ? listResult.value.filter(({ metadata }) => metadata.deletionTimestamp === undefined)
-      : `the pods could not be listed: ${listResult.message}`;
+    if (listResult.kind !== 'ok') return problem(`the pods could not be listed: ${listResult.message}`);
+    return ok(listResult.value.filter(({ metadata }) => metadata.deletionTimestamp === undefined));
   });
   state.lists.set(version, { at: clock.now(), pods });
   return pods;
@@ -108,10 +109,8 @@ export const findLoadTarget = (
   return portNumber === null ? null : { kind: 'pod', namespace, name: pod.metadata.name, port: portNumber };
 };
 
-type CompletedRequest = LoadResult & { readonly pod: string | null };
+type CompletedRequest = LoadResult & { readonly kind: 'completed'; readonly pod: string | null };
 type RequestAttempt = CompletedRequest | (UnsentLoadRequest & { readonly arm: VersionRole });
-
-const isCompletedRequest = (attempt: RequestAttempt): attempt is CompletedRequest => 'response' in attempt;
 
 const sendLoadRequest = async (
   state: GeneratorState,
@@ -126,7 +125,8 @@ const sendLoadRequest = async (
   const target = findLoadTarget(state.target, port, version, pods[turn % pods.length]);
   if (target === null) return { kind: 'unsent', arm: version, why: `the ${version} pods have no port named ${port}` };
   if (sender === undefined) return { kind: 'unsent', arm: version, why: 'this job cannot send requests' };
-  const [pod, at] = [target.kind === 'pod' ? target.name : null, clock.now()];
+  const pod = target.kind === 'pod' ? target.name : null;
+  const at = clock.now();
   const podStats = state.pods.get(pod ?? version) ?? { since: at, answered: 0 };
   state.pods.set(pod ?? version, podStats);
   state.inFlight += 1;
@@ -149,7 +149,7 @@ const sendLoadRequest = async (
   }
   // Stable's pods count as warm, because they were running before the rollout.
   const podAgeMs = version === 'stable' ? Number.POSITIVE_INFINITY : at - podStats.since;
-  return { request, arm: version, pod, response, ms: Math.max(0, now - at), podAgeMs };
+  return { kind: 'completed', request, arm: version, pod, response, ms: Math.max(0, now - at), podAgeMs };
 };
 
 /**
@@ -162,7 +162,7 @@ const summariseLoadRound = async (
   attempts: readonly RequestAttempt[],
   cache: ObjectCache,
 ): Promise<LoadRound> => {
-  const completed = attempts.filter(isCompletedRequest);
+  const completed = attempts.filter((attempt) => attempt.kind === 'completed');
   const isPossiblePodLoss = ({ pod, request, response }: CompletedRequest): boolean =>
     pod !== null &&
     // A HEAD response has no body to show that an error came from the API server, so 4xx statuses are checked too.
@@ -170,11 +170,13 @@ const summariseLoadRound = async (
   const now = state.context.clock.now();
   const suspectVersions = [...new Set(completed.filter(isPossiblePodLoss).map(({ arm }) => arm))];
   const lists = await Promise.all(suspectVersions.map((version) => listVersionPods(state, version, cache, now)));
-  const listError = lists.find((list) => typeof list === 'string');
-  const names = lists.flatMap((pods) => (typeof pods === 'string' ? [] : pods.map(({ metadata }) => metadata.name)));
-  const results = completed.filter(({ arm, pod }) => !suspectVersions.includes(arm) || names.includes(pod ?? ''));
-  const error = listError ?? attempts.flatMap((attempt) => (isCompletedRequest(attempt) ? [] : attempt.why))[0] ?? null;
-  return { at, results: listError === undefined ? results : [], trouble: error };
+  const podNames = new Set<string>();
+  for (const list of lists) {
+    if (!list.ok) return { at, results: [], trouble: list.problem };
+    for (const { metadata } of list.value) podNames.add(metadata.name);
+  }
+  const results = completed.filter(({ arm, pod }) => !suspectVersions.includes(arm) || podNames.has(pod ?? ''));
+  return { at, results, trouble: attempts.find((attempt) => attempt.kind === 'unsent')?.why ?? null };
 };
 
 /**
@@ -188,10 +190,10 @@ const withholdRoundIfCanaryOnlyLoss = (
 ): LoadRound => {
   // Throttled requests are left out. Throttling pauses the generator, so the version that it hits is not random.
   const comparedAttempts = attempts.filter(
-    (attempt) => isCompletedRequest(attempt) || attempt.retryAfterMs === undefined,
+    (attempt) => attempt.kind === 'completed' || attempt.retryAfterMs === undefined,
   );
   state.attempts.push(
-    comparedAttempts.map((attempt) => ({ arm: attempt.arm, why: isCompletedRequest(attempt) ? null : attempt.why })),
+    comparedAttempts.map((attempt) => ({ arm: attempt.arm, why: attempt.kind === 'completed' ? null : attempt.why })),
   );
   if (state.attempts.length > MAX_COMPARED_ROUNDS) state.attempts.shift();
   const loss = describeCanaryOnlyRequestLoss(state.attempts.flat());
@@ -219,18 +221,22 @@ const listRequestSlots = ({ requests }: PlannedLoad): readonly { readonly reques
 const listReadyLoadPods = async (
   state: GeneratorState,
   cache: ObjectCache,
-): Promise<Record<VersionRole, readonly KubeObject[]> | string> => {
-  if (state.load.hasUrl) return { canary: [], stable: [] };
+): Promise<Result<Record<VersionRole, readonly KubeObject[]>, string>> => {
+  if (state.load.hasUrl) return ok({ canary: [], stable: [] });
   const since = state.context.clock.now() - POD_LIST_MAX_AGE_MS;
   const [canary, stable] = await Promise.all([
     listVersionPods(state, 'canary', cache, since),
     listVersionPods(state, 'stable', cache, since),
   ]);
-  if (typeof canary === 'string') return canary;
-  if (typeof stable === 'string') return stable;
-  const ready = { canary: canary.filter(isReadyConditionTrue), stable: stable.filter(isReadyConditionTrue) };
-  if (ready.canary.length === 0) return 'no canary pod is ready';
-  return ready.stable.length === 0 ? 'no stable pod is ready' : ready;
+  if (!canary.ok) return canary;
+  if (!stable.ok) return stable;
+  const ready = {
+    canary: canary.value.filter(isReadyConditionTrue),
+    stable: stable.value.filter(isReadyConditionTrue),
+  };
+  if (ready.canary.length === 0) return problem('no canary pod is ready');
+  if (ready.stable.length === 0) return problem('no stable pod is ready');
+  return ok(ready);
 };
 
 const sendLoadRound = async (
@@ -243,16 +249,18 @@ const sendLoadRound = async (
   const pods = await listReadyLoadPods(state, cache);
   const at = clock.now();
   const attempts: Promise<RequestAttempt>[] = [];
-  if (typeof pods === 'string') state.ended.push({ at, results: [], trouble: pods });
-  else if (state.inFlight < MAX_REQUESTS_IN_FLIGHT)
+  if (!pods.ok) {
+    state.ended.push({ at, results: [], trouble: pods.problem });
+  } else if (state.inFlight < MAX_REQUESTS_IN_FLIGHT) {
     for (const { request, offset } of listRequestSlots(state.load)) {
       await clock.sleepUntil(at + offset, signal);
       if (clock.now() < state.pausedUntil) break;
       const owed = (state.owed[request] ?? 0.5) + share;
       const version = owed >= 1 ? 'canary' : 'stable';
       state.owed[request] = owed % 1;
-      attempts.push(sendLoadRequest(state, request, version, pods[version]));
+      attempts.push(sendLoadRequest(state, request, version, pods.value[version]));
     }
+  }
   if (attempts.length > 0) {
     const round = Promise.all(attempts).then(async (roundAttempts) =>
       withholdRoundIfCanaryOnlyLoss(state, await summariseLoadRound(state, at, roundAttempts, cache), roundAttempts),
@@ -270,8 +278,20 @@ export const createLoadGenerator = (
 ): LoadGenerator | null => {
   if (load === undefined) return null;
   const state: GeneratorState = {
-    ...{ context, target, load, stopSignal, lists: new Map(), pods: new Map(), turns: new Map() },
-    ...{ owed: [], ended: [], attempts: [], reported: Promise.resolve(), generated: [], inFlight: 0, pausedUntil: 0 },
+    context,
+    target,
+    load,
+    stopSignal,
+    lists: new Map(),
+    pods: new Map(),
+    turns: new Map(),
+    owed: [],
+    ended: [],
+    attempts: [],
+    reported: Promise.resolve(),
+    generated: [],
+    inFlight: 0,
+    pausedUntil: 0,
   };
   return {
     next: async (share, cache, signal) => {

@@ -72,8 +72,8 @@ export const buildObservation = (
     at,
     ...(poll.depth === 'pods' && {
       health: { stable: readVersionHealth('stable'), canary: readVersionHealth('canary') },
+      canaryPods: workload.pods(cache, target, 'canary').filter(mayPodBeRunning).length,
     }),
-    ...(poll.depth === 'pods' && { canaryPods: workload.pods(cache, target, 'canary').filter(mayPodBeRunning).length }),
     asked: poll.want,
     traffic: traffic.ok ? traffic.value : null,
     trafficProblem: traffic.ok ? null : traffic.problem,
@@ -83,17 +83,16 @@ export const buildObservation = (
     progress: poll.stage === null ? null : workload.progress(cache, target, poll.stage),
     restored: wereAllRoutesRead(router, cache, target) && router.restore(cache, target, original, guard).length === 0,
     stable: versions.stable === null ? null : withoutStalePodData(versions.stable, poll),
-    // A light poll does not read EndpointSlices.
-    canary:
-      versions.canary === null
-        ? null
-        : {
-            ...withoutStalePodData(versions.canary, poll),
-            ...(failure !== null && { failure }),
-            endpoints: poll.depth === 'light' ? null : versions.canary.endpoints,
-          },
+    canary: versions.canary === null ? null : buildCanaryStatus(versions.canary, failure, poll),
   };
 };
+
+const buildCanaryStatus = (canary: VersionStatus, failure: string | null, poll: ObserveEffect): VersionStatus => ({
+  ...withoutStalePodData(canary, poll),
+  ...(failure !== null && { failure }),
+  // A light poll does not read EndpointSlices.
+  endpoints: poll.depth === 'light' ? null : canary.endpoints,
+});
 
 /**
  * Clears the pods' restart fingerprints unless this poll read the pods, because the cache may hold pods from an earlier
@@ -179,9 +178,8 @@ export const readNodesIfDigestsDiffer = async (
   if (driftedStableImage === null && driftedCanaryImage === null) return null;
   const nodes = createListRef(NODE, '');
   const response = await cluster.list(nodes, signal);
-  return response.kind === 'ok'
-    ? mergeCaches(cache, { objects: new Map(), lists: new Map([[toCacheKey(nodes), response.value]]) })
-    : null;
+  if (response.kind !== 'ok') return null;
+  return mergeCaches(cache, { objects: new Map(), lists: new Map([[toCacheKey(nodes), response.value]]) });
 };
 
 export const EMPTY_CACHE: ObjectCache = { objects: new Map(), lists: new Map() };
@@ -214,10 +212,12 @@ export const readObjectsIntoCache = async (
     else objects.set(toCacheKey(ref), answer.kind === 'ok' ? (answer.value as KubeObject) : null);
   }
   const missingRoutes = routes.filter((ref) => objects.get(toCacheKey(ref)) === null);
-  const response = missingRoutes.length === 0 ? null : await cluster.discover(missingRoutes, signal);
-  if (response !== null && response.kind !== 'ok') return { kind: 'failed', problem: response, what: 'the route APIs' };
+  if (missingRoutes.length === 0) return { kind: 'read', cache: { objects, lists } };
+
+  const response = await cluster.discover(missingRoutes, signal);
+  if (response.kind !== 'ok') return { kind: 'failed', problem: response, what: 'the route APIs' };
   for (const [index, ref] of missingRoutes.entries()) {
-    const versions = response?.value[index] ?? [];
+    const versions = response.value[index] ?? [];
     if (versions.length > 0 && !versions.includes(ref.apiVersion)) objects.delete(toCacheKey(ref));
   }
   return { kind: 'read', cache: { objects, lists } };

@@ -72,10 +72,9 @@ export const readPodDiagnostics = async (
     readVersionUsage('canary'),
     readVersionLogs('canary'),
   ]);
-  const errors =
-    groupCanaryLogErrors(canaryLogs, []).length === 0
-      ? []
-      : groupCanaryLogErrors(canaryLogs, await readVersionLogs('stable'));
+  // Stable's logs are read only if the canary logged errors that must be compared with them.
+  const hasCanaryErrors = groupCanaryLogErrors(canaryLogs, []).length > 0;
+  const errors = hasCanaryErrors ? groupCanaryLogErrors(canaryLogs, await readVersionLogs('stable')) : [];
   return { weight: rollout.steps.at(-1)?.weight ?? 0, usage: { stable, canary }, errors };
 };
 
@@ -93,7 +92,7 @@ const readPodLogs = async (
   const seconds = Math.max(1, Math.ceil((clock.now() - (traffic.firstAt ?? startedAt)) / 1_000));
   const states = listContainerStates(pod);
   const relevantStates = states.filter(
-    ({ name, text }) => text !== 'ready' || target.images.some(({ container }) => container === name),
+    ({ name, isHealthy }) => !isHealthy || target.images.some(({ container }) => container === name),
   );
   const logReads = (relevantStates.length === 0 ? states : relevantStates)
     .slice(0, LOG_LIMITS.containers)
@@ -103,7 +102,7 @@ const readPodLogs = async (
         previousFlags.map((previous) => cluster.logs(ref, name, LOG_LIMITS.lines, previous, signal, seconds)),
       );
       // While a container waits to restart, its current and previous logs are the same, so duplicates are removed.
-      return [...new Set(responses.flatMap((response) => (response.kind === 'ok' ? [response.value] : [])))];
+      return [...new Set(responses.filter((response) => response.kind === 'ok').map(({ value }) => value))];
     });
   return (await Promise.all(logReads)).flat();
 };

@@ -10,11 +10,13 @@ const MAX_LOG_LINES = 20;
 interface ContainerState {
   readonly name: string;
   readonly restarts: number;
+  /** True if the container is ready and has never terminated. */
+  readonly isHealthy: boolean;
   readonly text: string;
 }
 
 const countPodProblems = (pod: KubeObject): number =>
-  listContainerStates(pod).reduce((sum, { text, restarts }) => sum + restarts + Number(text !== 'ready'), 0);
+  listContainerStates(pod).reduce((sum, { isHealthy, restarts }) => sum + restarts + Number(!isHealthy), 0);
 
 /** Sorts pods by their restarts and unhealthy containers, worst first, because only the first few are reported. */
 export const sortPodsWorstFirst = (pods: readonly KubeObject[]): readonly KubeObject[] =>
@@ -30,7 +32,7 @@ export const readPodNotes = (
 
 const readPodStateAndLog = async (cluster: Cluster, pod: KubeObject, signal: AbortSignal): Promise<PodNote> => {
   const states = listContainerStates(pod);
-  const worstContainer = states.find(({ text }) => text !== 'ready') ?? states[0];
+  const worstContainer = states.find(({ isHealthy }) => !isHealthy) ?? states[0];
   const note = {
     pod: pod.metadata.name,
     state: states.map(({ name, text, restarts }) => `${name}: ${text}, ${restarts} restarts`).join('; '),
@@ -41,27 +43,24 @@ const readPodStateAndLog = async (cluster: Cluster, pod: KubeObject, signal: Abo
     ref,
     worstContainer.name,
     MAX_LOG_LINES,
-    worstContainer.restarts > 0 && worstContainer.text !== 'ready',
+    worstContainer.restarts > 0 && !worstContainer.isHealthy,
     signal,
   );
-  const lines =
-    logs.kind === 'ok'
-      ? logs.value
-          .split(/\r?\n/)
-          .filter((line) => line.trim() !== '')
-          .slice(-MAX_LOG_LINES)
-      : [];
-  return { ...note, lines };
+  if (logs.kind !== 'ok') return { ...note, lines: [] };
+  const lines = logs.value.split(/\r?\n/).filter((line) => line.trim() !== '');
+  return { ...note, lines: lines.slice(-MAX_LOG_LINES) };
 };
 
 export const listContainerStates = (pod: KubeObject): readonly ContainerState[] =>
   (asBuiltInKind('Pod', pod).status?.containerStatuses ?? []).map(
     ({ name = '', ready, restartCount = 0, state, lastState }) => {
       const { exitCode, reason } = lastState?.terminated ?? {};
-      const exit = exitCode === undefined ? '' : ` (last exit ${exitCode}${reason === undefined ? '' : `, ${reason}`})`;
+      const reasonText = reason === undefined ? '' : `, ${reason}`;
+      const exit = exitCode === undefined ? '' : ` (last exit ${exitCode}${reasonText})`;
       return {
         name,
         restarts: restartCount,
+        isHealthy: ready === true && exitCode === undefined,
         text: `${ready ? 'ready' : (state?.waiting?.reason ?? 'not ready')}${exit}`,
       };
     },

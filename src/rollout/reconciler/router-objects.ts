@@ -11,6 +11,7 @@ import {
 import {
   formatObjectRef,
   getCachedObject,
+  type KubeObject,
   type ObjectCache,
   type ObjectRef,
   type WriteRequest,
@@ -56,27 +57,32 @@ export const findForeignRouterObject = (
  * Returns a finding for each existing object that has a name which the router needs. Before the first write, no such
  * object can belong to this rollout.
  */
-export const checkRouterObjectNamesFree = (cache: ObjectCache, target: RouterObjectsTarget): readonly Finding[] =>
-  listRouterCreatedRefs(target).flatMap((ref) => {
+export const checkRouterObjectNamesFree = (cache: ObjectCache, target: RouterObjectsTarget): readonly Finding[] => {
+  const findings: Finding[] = [];
+  for (const ref of listRouterCreatedRefs(target)) {
     const object = getCachedObject(cache, ref);
-    if (object === null) return [];
-    const where = formatObjectRef(ref);
-    const deleteCommand = `kubectl -n ${ref.namespace} delete ${ref.plural}.${ref.apiVersion.split('/')[0] ?? ''} ${ref.name}`;
-    const buildNameTakenFinding = (state: string, advice: string): Finding[] => [
-      createFinding('route-object-exists', where, `${where} ${state}`, advice),
-    ];
-    if (object.metadata.deletionTimestamp !== undefined)
-      return buildNameTakenFinding('is still being deleted.', 'Re-run the job when it is gone.');
-    if (object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE)
-      return buildNameTakenFinding(
-        'was left behind by another rollout.',
-        `If no rollout is in progress, delete it with \`${deleteCommand}\`.`,
-      );
-    return buildNameTakenFinding(
-      'already exists and is not managed by this action, but the canary route needs that name.',
-      `Rename it, or delete it with \`${deleteCommand}\` if it is unused.`,
+    if (object !== null) findings.push(buildNameTakenFinding(ref, object));
+  }
+  return findings;
+};
+
+const buildNameTakenFinding = (ref: ObjectRef, { metadata }: KubeObject): Finding => {
+  const where = formatObjectRef(ref);
+  const deleteCommand = `kubectl -n ${ref.namespace} delete ${ref.plural}.${ref.apiVersion.split('/')[0] ?? ''} ${ref.name}`;
+  const buildFinding = (state: string, advice: string): Finding =>
+    createFinding('route-object-exists', where, `${where} ${state}`, advice);
+  if (metadata.deletionTimestamp !== undefined)
+    return buildFinding('is still being deleted.', 'Re-run the job when it is gone.');
+  if (metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE)
+    return buildFinding(
+      'was left behind by another rollout.',
+      `If no rollout is in progress, delete it with \`${deleteCommand}\`.`,
     );
-  });
+  return buildFinding(
+    'already exists and is not managed by this action, but the canary route needs that name.',
+    `Rename it, or delete it with \`${deleteCommand}\` if it is unused.`,
+  );
+};
 
 /**
  * Removes the rollback token from a create request. Past the point of no return, rollback is never re-enabled, so new

@@ -31,7 +31,7 @@ const buildPlaceholderValues = (
 });
 
 /** The raw data to fetch for a `query` metric instead of its value, or null to fetch the value. */
-type RawQueryMode = 'counters' | 'points' | null;
+export type RawQueryMode = 'counters' | 'points' | null;
 
 type CommonQueryFields = Pick<BoundQuery, 'metric' | 'arm' | 'replicaLabels' | 'pods'>;
 
@@ -76,11 +76,10 @@ const withScrapeTargetSelectors = (
   spec: MetricSpec,
   fillPlaceholders: (text: string) => string,
 ): BoundQuery => {
-  const targets =
-    spec.kind === 'measured' && classifyQueryLookback(spec.query) !== 'range'
-      ? buildScrapeTargetSelectors(spec.query).map(fillPlaceholders)
-      : [];
-  return query.kind === 'measured' && targets.length > 0 ? { ...query, targets } : query;
+  if (query.kind !== 'measured' || spec.kind !== 'measured' || classifyQueryLookback(spec.query) === 'range')
+    return query;
+  const targets = buildScrapeTargetSelectors(spec.query).map(fillPlaceholders);
+  return targets.length > 0 ? { ...query, targets } : query;
 };
 
 /**

@@ -60,7 +60,7 @@ const runSmokeTestWithRetries = async (
   signal: AbortSignal,
 ): Promise<SmokeOutcome> => {
   let lastOutcome: SmokeOutcome = PASSED;
-  for (const [attempt] of Array.from({ length: MAX_ATTEMPTS }).entries()) {
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt += 1) {
     const pod = pods[attempt % pods.length];
     if (attempt > 0) await context.clock.sleepUntil(context.clock.now() + RETRY_DELAY_MS, signal);
     if (pod !== undefined) lastOutcome = await sendSmokeTestRequest(context, check, pod, signal);

@@ -4,7 +4,7 @@ import type { Observation, Rollout, RolloutEvent } from '../../model/rollout.ts'
 import type { Until } from '../../model/spec.ts';
 import { getWorkloadKind } from '../../model/workload-kind.ts';
 import type { StateStore } from '../../ports/state-store.ts';
-import { type Ms, ok, problem } from '../../util/units.ts';
+import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import type { Failover } from '../machine/phases/failover.ts';
 import { reopenSavedRollout } from '../machine/reopen.ts';
 import { isTerminalPhase } from '../machine/stage.ts';
@@ -108,10 +108,10 @@ export const takeOverRollout = async <Input extends TakeoverInput>(
     return { kind: 'declined', why: describeMissingStable(rollout) };
   }
   const result = await reopenAndClaimRollout(context, rollout, decision);
-  if (typeof result !== 'string') return result;
+  if (result.ok) return result.value;
   // The lock is released, so that the next run need not wait for this run's Lease to expire.
   await releaseLockOnce('keep');
-  return { kind: 'failed', why: `Could not take over an earlier rollout: ${result}`, canRetry: true };
+  return { kind: 'failed', why: `Could not take over an earlier rollout: ${result.problem}`, canRetry: true };
 };
 
 /**
@@ -162,17 +162,19 @@ const reopenAndClaimRollout = async (
   context: ReconcileContext,
   saved: Rollout,
   options: TakeoverOptions,
-): Promise<SuccessfulTakeover | string> => {
+): Promise<Result<SuccessfulTakeover, string>> => {
   const { clock, store } = context;
   // A command that was sent while no job was running is applied before anything else.
   const pending = await store.pending(AbortSignal.timeout(READ_TIMEOUT_MS)).catch(() => null);
-  const pendingCommands = pending?.kind === 'ok' && pending.value !== null ? [pending.value] : [];
-  const commands = options.command == null ? pendingCommands : [...pendingCommands, options.command];
+  const commands: RolloutCommand[] = [];
+  if (pending?.kind === 'ok' && pending.value !== null) commands.push(pending.value);
+  if (options.command != null) commands.push(options.command);
   const rollout = applyTakeoverOptions(saved, options, clock.now());
-  const claimError = await claimRolloutObjects(context, rollout);
-  if (claimError !== null) return claimError;
+  const claim = await claimRolloutObjects(context, rollout);
+  if (!claim.ok) return claim;
   const now = clock.now();
-  return { kind: 'taken', context, rollout, first: commands.map((command) => ({ kind: 'commanded', now, command })) };
+  const first = commands.map((command): RolloutEvent => ({ kind: 'commanded', now, command }));
+  return ok({ kind: 'taken', context, rollout, first });
 };
 
 const applyTakeoverOptions = (
@@ -195,22 +197,23 @@ const withUntilGate = (rollout: Rollout, until: Until): Rollout => ({
 
 /**
  * Writes this run's fencing tokens on the rollout's objects. It retries, because traffic may still be on the canary and
- * one lost request must not end the takeover. Returns null on success, and otherwise the error message.
+ * one lost request must not end the takeover.
  */
-const claimRolloutObjects = async (context: ReconcileContext, rollout: Rollout): Promise<string | null> => {
+const claimRolloutObjects = async (context: ReconcileContext, rollout: Rollout): Promise<Result<null, string>> => {
   const intent = rollout.committedAt === null ? 'claim' : 'hold';
-  const result = await retryUntilOk<string | null>(context.clock, CLAIM_RETRIES, async (isRetry) => {
+  // An attempt's outer result decides whether to retry. The inner one is the final result of the claim.
+  const result = await retryUntilOk<Result<null, string>>(context.clock, CLAIM_RETRIES, async (isRetry) => {
     const signal = AbortSignal.timeout(CLAIM_TIMEOUT_MS);
     // The Lease is renewed before a retry. Three attempts can outlast it, and a claim after that could overwrite a
     // successor's token.
     const renewal = isRetry ? await context.store.renew(signal) : null;
-    if (renewal?.kind === 'lost') return ok(renewal.how);
+    if (renewal?.kind === 'lost') return ok(problem(renewal.how));
     const options = { signal, remember: () => undefined, isWanted: () => isLockStillValid(context) };
     const outcome = await executeWriteIntent(context, rollout, { kind: intent }, EMPTY_CACHE, options);
-    if (outcome.kind === 'done') return ok(null);
-    return outcome.kind === 'refused' && outcome.final ? ok(outcome.reason) : problem(outcome.reason);
+    if (outcome.kind === 'done') return ok(ok(null));
+    return outcome.kind === 'refused' && outcome.final ? ok(problem(outcome.reason)) : problem(outcome.reason);
   });
-  return result.ok ? result.value : result.problem;
+  return result.ok ? result.value : result;
 };
 
 const describeUnusableRollout = ({ phase, plan }: Rollout): string =>

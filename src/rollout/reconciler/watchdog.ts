@@ -11,7 +11,7 @@ import { hasMatchCohort } from '../../model/cohort.ts';
 import type { Plan } from '../../model/plan.ts';
 import type { Rollout, StageProgress } from '../../model/rollout.ts';
 import type { WatchdogHealth, WatchdogPods } from '../../ports/watchdog.ts';
-import type { Ms } from '../../util/units.ts';
+import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import type { ReconcileContext } from './context.ts';
 import { buildLastResortRequest } from './fencing.ts';
 import { listPollRefs, readObjectsIntoCache } from './observe.ts';
@@ -36,10 +36,10 @@ export const buildWatchdogStartRequests = (
   cache: ObjectCache,
 ): readonly WriteRequest[] => {
   const lastResort = buildLastResortRequest(cache, plan.target, guard);
+  const returns = [...router.planDeferredRollback(cache, plan.target, guard)];
   // The watchdog's patches are fixed when it starts, but a cohort's route rule is added and removed later. So the
   // cohort is rolled back through the canary Service, which always exists.
-  const cohortRollback = hasMatchCohort(plan.target) && lastResort !== null ? [lastResort] : [];
-  const returns = [...router.planDeferredRollback(cache, plan.target, guard), ...cohortRollback];
+  if (hasMatchCohort(plan.target) && lastResort !== null) returns.push(lastResort);
   return watchdog?.start(cache, { plan, guard, returns, lastResort }) ?? [];
 };
 
@@ -125,9 +125,8 @@ export const superviseWatchdog = async (
   };
   while (!signal.aborted) {
     const rollout = getRollout();
-    const health = needsRunningWatchdog(rollout)
-      ? await pollAndRestartWatchdog(context, rollout.plan, signal, warnIfNew)
-      : null;
+    let health: WatchdogHealth | null = null;
+    if (needsRunningWatchdog(rollout)) health = await pollAndRestartWatchdog(context, rollout.plan, signal, warnIfNew);
     if (health?.kind === 'alive') lastWarning = '';
     const now = context.clock.now();
     unreadySince = health?.kind === 'unready' ? (unreadySince ?? now) : null;
@@ -156,27 +155,30 @@ const pollAndRestartWatchdog = async (
   const health = watchdog.health(read.cache, plan.target);
   if (health.kind === 'alive' || health.kind === 'unready') return health;
   const why = health.kind === 'dead' ? `failed: ${health.reason}` : 'was deleted';
-  const restartError = await restartWatchdog(context, plan, callSignal);
-  warn(
-    `The watchdog (${formatObjectRef(watchdog.ref(plan.target))}) ${why}. ${restartError === null ? 'It was restarted' : `It could not be restarted: ${restartError}`}`,
-  );
+  const restart = await restartWatchdog(context, plan, callSignal);
+  const restartText = restart.ok ? 'It was restarted' : `It could not be restarted: ${restart.problem}`;
+  warn(`The watchdog (${formatObjectRef(watchdog.ref(plan.target))}) ${why}. ${restartText}`);
   return health;
 };
 
-/** Starts the watchdog again. Returns null on success, and otherwise the error message. */
-const restartWatchdog = async (context: ReconcileContext, plan: Plan, signal: AbortSignal): Promise<string | null> => {
+const restartWatchdog = async (
+  context: ReconcileContext,
+  plan: Plan,
+  signal: AbortSignal,
+): Promise<Result<null, string>> => {
   const refs = [...listPollRefs(context, plan, 'full'), ...listWatchdogRefs(context, plan)];
   const read = await readObjectsIntoCache(context.cluster, refs, signal).catch(() => null);
-  if (read === null) return 'the API server did not respond';
-  if (read.kind === 'failed') return `${read.what}: ${read.problem.message}`;
+  if (read === null) return problem('the API server did not respond');
+  if (read.kind === 'failed') return problem(`${read.what}: ${read.problem.message}`);
   const requests = buildWatchdogStartRequests(context, plan, read.cache);
-  if (requests.length === 0) return 'the rollout state is missing, or this job has no `watchdog-image`';
+  if (requests.length === 0) return problem('the rollout state is missing, or this job has no `watchdog-image`');
   for (const request of requests) {
     const response = await context.cluster.send(request, { dryRun: false, signal }).catch(() => null);
-    if (response === null) return 'the API server did not respond';
-    if (response.kind !== 'ok' && !(response.kind === 'missing' && request.verb === 'delete')) return response.message;
+    if (response === null) return problem('the API server did not respond');
+    if (response.kind !== 'ok' && !(response.kind === 'missing' && request.verb === 'delete'))
+      return problem(response.message);
   }
-  return null;
+  return ok(null);
 };
 
 /**

@@ -10,7 +10,6 @@ import {
   type ObjectCache,
   type ObjectRef,
   type ReadRef,
-  SERVICE,
   toCacheKey,
   type WriteRequest,
 } from '../../kube/objects/objects.ts';
@@ -30,6 +29,7 @@ import {
   buildRollbackTokenRemoval,
   buildUnclaimRequest,
   isRollbackDisabled,
+  listCanaryServiceRefs,
 } from './fencing.ts';
 import { findForeignRouteChange, type WrittenSplits } from './foreign-change.ts';
 import { withLastReleaseAnnotation } from './last-release.ts';
@@ -57,8 +57,8 @@ const listFencedObjects = (
   { plan }: Rollout,
   cache: ObjectCache,
 ): readonly ObjectRef[] => {
-  const { namespace, canaryService, canaryDeployment, routes, companions } = plan.target;
-  const service = canaryService === null ? [] : [createObjectRef(SERVICE, namespace, canaryService)];
+  const { namespace, canaryDeployment, routes, companions } = plan.target;
+  const service = listCanaryServiceRefs(plan.target);
   const previewRefs = listPreviewObjectRefs(plan.target);
   const createdRefs = [
     createObjectRef(DEPLOYMENT, namespace, canaryDeployment),
@@ -166,9 +166,8 @@ const planWriteRequests = (
   const changeMessage = findForeignRouteChange(context, rollout, intent, { seen: cache, left, planned });
   if (changeMessage !== null)
     return problem(isWanted() ? buildRejectedWriteOutcome('route-changed', changeMessage, true) : CANCELLED_OUTCOME);
-  return planned.ok
-    ? planned
-    : problem(buildRejectedWriteOutcome('refused-by-cluster', planned.problem, !isRollbackWrite(intent)));
+  if (planned.ok) return planned;
+  return problem(buildRejectedWriteOutcome('refused-by-cluster', planned.problem, !isRollbackWrite(intent)));
 };
 
 /**
@@ -186,7 +185,8 @@ const listToleratedChangeWarnings = (
   if (intent.kind !== 'traffic') return [];
   return router
     .check(cache, plan.target, plan.original)
-    .flatMap(({ severity, code, message }) => (severity === 'warning' && code === 'route-changed' ? [message] : []))
+    .filter(({ severity, code }) => severity === 'warning' && code === 'route-changed')
+    .map(({ message }) => message)
     .filter((message) => !warnings.includes(message));
 };
 
@@ -211,16 +211,16 @@ export const executeWriteIntent = async (
     readonly left?: WrittenSplits;
   },
 ): Promise<WriteOutcome> => {
+  const { signal } = options;
+  const { routes } = rollout.plan.target;
+  const isRollback = isRollbackWrite(intent);
+  const isWanted = (): boolean => isRollback || (options.isWanted?.() ?? true);
   let latestCache = cache;
   for (let attempt = 0; attempt < MAX_WRITE_ATTEMPTS; attempt += 1) {
-    if (attempt > 0 || !isRollbackWrite(intent) || !areRoutesCached(context, rollout, latestCache)) {
-      const { routes } = rollout.plan.target;
-      const readResult = await readObjectsIntoCache(
-        context.cluster,
-        listRefsForWrite(context, rollout, intent),
-        options.signal,
-        routes,
-      );
+    const canUseCache = isRollback && attempt === 0 && areRoutesCached(context, rollout, latestCache);
+    if (!canUseCache) {
+      const refs = listRefsForWrite(context, rollout, intent);
+      const readResult = await readObjectsIntoCache(context.cluster, refs, signal, routes);
       if (readResult.kind === 'failed') return toFailedWriteOutcome(readResult.problem, readResult.what, intent);
       const unreadRoute = intent.kind === 'last-resort' ? null : findUnreadRoute(readResult.cache, routes);
       if (unreadRoute !== null)
@@ -228,41 +228,37 @@ export const executeWriteIntent = async (
       latestCache = mergeCaches(latestCache, readResult.cache);
       options.remember(latestCache);
     }
-    const isWriteStillWanted = (): boolean => isRollbackWrite(intent) || (options.isWanted?.() ?? true);
+
     const adoptionRequests = buildAdoptionRequests(context, rollout, intent, latestCache);
-    if (
-      adoptionRequests.length > 0 &&
-      (await adoptLateCreatedObjects(context, adoptionRequests, {
-        signal: options.signal,
-        isWanted: isWriteStillWanted,
-      }))
-    )
-      continue;
-    const updateBlocker =
-      intent.kind === 'commit' ? await findStableUpdateBlocker(context, rollout, latestCache, options.signal) : null;
-    if (updateBlocker !== null)
-      return buildRejectedWriteOutcome('stable-changed', `Stable cannot be updated: ${updateBlocker}`, true);
+    if (adoptionRequests.length > 0) {
+      const mustReadAgain = await adoptLateCreatedObjects(context, adoptionRequests, { signal, isWanted });
+      if (mustReadAgain) continue;
+    }
+    if (intent.kind === 'commit') {
+      const updateBlocker = await findStableUpdateBlocker(context, rollout, latestCache, signal);
+      if (updateBlocker !== null)
+        return buildRejectedWriteOutcome('stable-changed', `Stable cannot be updated: ${updateBlocker}`, true);
+    }
+
     const planned = planWriteRequests(context, rollout, intent, {
       seen: latestCache,
       left: options.left ?? null,
-      isWanted: isWriteStillWanted,
+      isWanted,
     });
     if (!planned.ok) return planned.problem;
     // If the cache shows nothing to roll back, it is read again, because a write may have landed since.
-    if (isRollbackWrite(intent) && attempt === 0 && planned.value.length === 0) continue;
-    const rollbackBlocker =
-      isRollbackWrite(intent) && attempt > 0 ? findRollbackBlocker(context, rollout, planned.value, latestCache) : null;
-    if (rollbackBlocker !== null) return rollbackBlocker;
-    const sendResult = await sendWriteRequests(context, planned.value, {
-      atOnce: isRollbackWrite(intent),
-      signal: options.signal,
-      isWanted: isWriteStillWanted,
-    });
-    if (sendResult === 'unwanted') return CANCELLED_OUTCOME;
-    if (sendResult === null)
+    if (isRollback && attempt === 0 && planned.value.length === 0) continue;
+    if (isRollback && attempt > 0) {
+      const rollbackBlocker = findRollbackBlocker(context, rollout, planned.value, latestCache);
+      if (rollbackBlocker !== null) return rollbackBlocker;
+    }
+
+    const sendResult = await sendWriteRequests(context, planned.value, { atOnce: isRollback, signal, isWanted });
+    if (sendResult.kind === 'cancelled') return CANCELLED_OUTCOME;
+    if (sendResult.kind === 'sent')
       return { kind: 'done', notes: listToleratedChangeWarnings(context, rollout, intent, latestCache) };
     if (sendResult.problem.kind !== 'conflict')
-      return toFailedWriteOutcome(sendResult.problem, sendResult.what, intent);
+      return toFailedWriteOutcome(sendResult.problem, sendResult.subject, intent);
   }
   return buildRejectedWriteOutcome(
     'refused-by-cluster',
@@ -284,11 +280,12 @@ const touchesCopiedResources = (intent: WriteIntent): boolean => {
   return ['claim', 'hold', 'commit', 'unclaim'].includes(intent.kind);
 };
 
-const listRefsForWrite = (context: ReconcileContext, { plan }: Rollout, intent: WriteIntent): readonly ReadRef[] => [
-  ...listPollRefs(context, plan, 'full'),
-  ...(touchesCopiedResources(intent) ? plan.target.companions.map(({ ref }) => ref) : []),
-  ...(intent.kind === 'watchdog' ? listWatchdogRefs(context, plan) : []),
-];
+const listRefsForWrite = (context: ReconcileContext, { plan }: Rollout, intent: WriteIntent): readonly ReadRef[] => {
+  const refs = [...listPollRefs(context, plan, 'full')];
+  if (touchesCopiedResources(intent)) refs.push(...plan.target.companions.map(({ ref }) => ref));
+  if (intent.kind === 'watchdog') refs.push(...listWatchdogRefs(context, plan));
+  return refs;
+};
 
 /** True if the routes have been read at least once. A rollback planned without them would write nothing. */
 const areRoutesCached = ({ router }: ReconcileContext, { plan }: Rollout, cache: ObjectCache): boolean =>
@@ -319,10 +316,12 @@ const findRollbackBlocker = (
   };
 };
 
-interface SendProblem {
-  readonly problem: CallProblem;
-  readonly what: string;
-}
+type SendResult =
+  | { readonly kind: 'sent' }
+  /** The write was not wanted any more, so its remaining requests were not sent. */
+  | { readonly kind: 'cancelled' }
+  /** A request failed. `subject` names the request or its object, for the error message. */
+  | { readonly kind: 'failed'; readonly problem: CallProblem; readonly subject: string };
 
 const CANCELLED_OUTCOME: WriteOutcome = {
   kind: 'failed',
@@ -342,31 +341,32 @@ const sendWriteRequests = async (
     signal,
     isWanted,
   }: { readonly atOnce: boolean; readonly signal: AbortSignal; readonly isWanted: () => boolean },
-): Promise<SendProblem | 'unwanted' | null> => {
+): Promise<SendResult> => {
   if (atOnce) {
-    const responses = await Promise.all(requests.map((request) => sendWriteRequest(context, request, signal)));
-    return responses.find((response) => response !== null) ?? null;
+    const results = await Promise.all(requests.map((request) => sendWriteRequest(context, request, signal)));
+    return results.find(({ kind }) => kind === 'failed') ?? { kind: 'sent' };
   }
   for (const request of requests) {
-    if (!isWanted()) return 'unwanted';
-    const response = await sendWriteRequest(context, request, signal);
-    if (response !== null) return response;
+    if (!isWanted()) return { kind: 'cancelled' };
+    const result = await sendWriteRequest(context, request, signal);
+    if (result.kind === 'failed') return result;
   }
-  return null;
+  return { kind: 'sent' };
 };
 
 const sendWriteRequest = async (
   { cluster }: ReconcileContext,
   request: WriteRequest,
   signal: AbortSignal,
-): Promise<SendProblem | null> => {
+): Promise<SendResult> => {
   const response = await cluster.send(request, { dryRun: false, signal });
-  if (response.kind === 'ok') return null;
+  if (response.kind === 'ok') return { kind: 'sent' };
+  const objectName = formatObjectRef(request.ref);
+  if (response.kind !== 'missing')
+    return { kind: 'failed', problem: response, subject: `${request.verb} ${objectName}` };
   // Deleting a missing object counts as success. Patching one counts as a conflict, so that the write is planned again.
-  if (response.kind === 'missing' && request.verb === 'delete') return null;
-  if (response.kind === 'missing')
-    return { problem: { kind: 'conflict', message: response.message }, what: formatObjectRef(request.ref) };
-  return { problem: response, what: `${request.verb} ${formatObjectRef(request.ref)}` };
+  if (request.verb === 'delete') return { kind: 'sent' };
+  return { kind: 'failed', problem: { kind: 'conflict', message: response.message }, subject: objectName };
 };
 
 const toFailedWriteOutcome = (problem: CallProblem, subject: string, intent: WriteIntent): WriteOutcome => {
@@ -405,7 +405,7 @@ const wasCreatedByPreviousHolder = (cache: ObjectCache, ref: ObjectRef, { holder
 
 const listRolloutCreatedRefs = (target: Target): readonly ObjectRef[] => [
   ...listRouterCreatedRefs(target),
-  ...(target.canaryService === null ? [] : [createObjectRef(SERVICE, target.namespace, target.canaryService)]),
+  ...listCanaryServiceRefs(target),
   createObjectRef(DEPLOYMENT, target.namespace, target.canaryDeployment),
   ...listPreviewObjectRefs(target),
   ...target.companions.map(({ ref }) => ref),
@@ -440,7 +440,8 @@ const buildAdoptionRequests = (
   const refs = intent.kind === 'unclaim' ? listRouterCreatedRefs(target) : listRolloutCreatedRefs(target);
   return refs
     .filter((ref) => wasCreatedByPreviousHolder(cache, ref, guard))
-    .flatMap((ref) => buildAdoptionPatch(cache, ref, guard, committedAt !== null) ?? []);
+    .map((ref) => buildAdoptionPatch(cache, ref, guard, committedAt !== null))
+    .filter((request) => request !== null);
 };
 
 /**
@@ -470,9 +471,7 @@ const canRollBack = (
   { plan: { target }, stage }: Rollout,
   cache: ObjectCache,
 ): boolean => {
-  const service =
-    target.canaryService === null ? [] : [createObjectRef(SERVICE, target.namespace, target.canaryService)];
-  const refs = [...service, ...target.routes, workload.canary(target)];
+  const refs = [...listCanaryServiceRefs(target), ...target.routes, workload.canary(target)];
   return stage.attempts === 0 && refs.every((ref) => !isRollbackDisabled(getCachedObject(cache, ref), guard));
 };
 
@@ -498,7 +497,6 @@ const findStableUpdateBlocker = async (
   if (!planned.ok) return planned.problem;
   const responses = await Promise.all(planned.value.map((request) => cluster.send(request, { dryRun: true, signal })));
   const refusal = responses.find(({ kind }) => kind === 'forbidden' || kind === 'invalid');
-  return refusal === undefined || refusal.kind === 'ok'
-    ? null
-    : `the server-side dry run was rejected: ${refusal.message}`;
+  if (refusal === undefined || refusal.kind === 'ok') return null;
+  return `the server-side dry run was rejected: ${refusal.message}`;
 };
