@@ -43,9 +43,8 @@ export const createCommandChannel = (cluster: Cluster, ref: ObjectRef, clock: Cl
     submitCommand: (command, signal) => writePendingCommand(channel, command, signal),
     acknowledge: async (command, signal) => {
       const result = await removeCommandAnnotations(channel, command, signal);
-      return result.kind === 'ok' || result.kind === 'missing'
-        ? { kind: 'saved' }
-        : { kind: 'failed', problem: result };
+      if (result.kind === 'ok' || result.kind === 'missing') return { kind: 'saved' };
+      return { kind: 'failed', problem: result };
     },
   };
 };
@@ -72,7 +71,9 @@ async function* streamPendingCommands(
     }
     // If the command cannot be marked as received, it is still yielded and is identified by its text. A rejected write
     // must not keep a user from stopping a rollout.
-    const command = received.kind === 'ok' ? received.value : received.kind === 'missing' ? null : pendingCommand;
+    let command: RolloutCommand | null = pendingCommand;
+    if (received.kind === 'ok') command = received.value;
+    if (received.kind === 'missing') command = null;
     lastRaw = command?.raw ?? null;
     if (command !== null) yield command;
   }
@@ -130,13 +131,13 @@ const receivePendingCommand = (
       id: (pendingCommand.id ?? `by-hand-${resourceVersion}`).replaceAll(/\s/gu, '_'),
     };
     const raw = formatCommandAcknowledgement(command);
-    const operations: readonly PatchOperation[] = [
+    const operations: PatchOperation[] = [
       { op: 'test', path: '/metadata/resourceVersion', value: resourceVersion },
       { op: 'add', path: buildAnnotationPointer(COMMAND_ANNOTATION), value: raw },
-      ...[COMMAND_BY_ANNOTATION, COMMAND_ID_ANNOTATION].flatMap((key) =>
-        annotations?.[key] === undefined ? [] : [{ op: 'remove', path: buildAnnotationPointer(key) } as const],
-      ),
     ];
+    for (const key of [COMMAND_BY_ANNOTATION, COMMAND_ID_ANNOTATION]) {
+      if (annotations?.[key] !== undefined) operations.push({ op: 'remove', path: buildAnnotationPointer(key) });
+    }
     return { operations, done: { ...command, raw } };
   };
   return patchWithConflictRetry(channel, planPatch, signal, cachedObject);
@@ -148,27 +149,26 @@ const writePendingCommand = (
   command: Omit<RolloutCommand, 'raw'>,
   signal: AbortSignal,
 ): Promise<CallResult<RolloutCommand>> => {
-  const [by, id] = [sanitizeAnnotationText(command.by), sanitizeAnnotationText(command.id)];
+  const by = sanitizeAnnotationText(command.by);
+  const id = sanitizeAnnotationText(command.id);
   const desiredAnnotations = {
     [COMMAND_ANNOTATION]: formatCommandAnnotation(command),
     [COMMAND_BY_ANNOTATION]: by,
     [COMMAND_ID_ANNOTATION]: id,
   };
-  const annotationsToAdd = Object.entries(desiredAnnotations).flatMap(([key, value]) =>
-    value === null ? [] : [[key, value] as const],
-  );
   const done = { ...command, by, id, raw: buildRawCommandKey(formatCommandAnnotation(command), id) };
-  const planPatch = ({ metadata }: KubeObject): PlannedPatch<RolloutCommand> => ({
-    operations: [
-      { op: 'test', path: '/metadata/uid', value: metadata.uid ?? '' },
-      ...(metadata.annotations === undefined ? [{ op: 'add', path: '/metadata/annotations', value: {} } as const] : []),
-      ...COMMAND_ANNOTATIONS.filter(
-        (key) => desiredAnnotations[key] === null && metadata.annotations?.[key] !== undefined,
-      ).map((key) => ({ op: 'remove', path: buildAnnotationPointer(key) }) as const),
-      ...annotationsToAdd.map(([key, value]) => ({ op: 'add', path: buildAnnotationPointer(key), value }) as const),
-    ],
-    done,
-  });
+  const planPatch = ({ metadata: { uid, annotations } }: KubeObject): PlannedPatch<RolloutCommand> => {
+    const operations: PatchOperation[] = [{ op: 'test', path: '/metadata/uid', value: uid ?? '' }];
+    if (annotations === undefined) operations.push({ op: 'add', path: '/metadata/annotations', value: {} });
+    for (const key of COMMAND_ANNOTATIONS) {
+      const isLeftOver = desiredAnnotations[key] === null && annotations?.[key] !== undefined;
+      if (isLeftOver) operations.push({ op: 'remove', path: buildAnnotationPointer(key) });
+    }
+    for (const [key, value] of Object.entries(desiredAnnotations)) {
+      if (value !== null) operations.push({ op: 'add', path: buildAnnotationPointer(key), value });
+    }
+    return { operations, done };
+  };
   return patchWithConflictRetry(channel, planPatch, signal);
 };
 
@@ -183,14 +183,12 @@ const removeCommandAnnotations = (
     // The id is compared too, because a job's own command is not stored, and may have the same text as one that a user
     // wrote.
     if (pendingCommand?.raw !== raw || pendingCommand.id !== id) return { operations: [], done: null };
-    const operations = COMMAND_ANNOTATIONS.flatMap((key) => {
+    const operations: PatchOperation[] = [];
+    for (const key of COMMAND_ANNOTATIONS) {
       const value = configMap.metadata.annotations?.[key];
-      if (value === undefined) return [];
-      return [
-        { op: 'test', path: buildAnnotationPointer(key), value } as const,
-        { op: 'remove', path: buildAnnotationPointer(key) } as const,
-      ];
-    });
+      const path = buildAnnotationPointer(key);
+      if (value !== undefined) operations.push({ op: 'test', path, value }, { op: 'remove', path });
+    }
     return { operations, done: null };
   };
   return patchWithConflictRetry(channel, planPatch, signal);

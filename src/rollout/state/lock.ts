@@ -99,7 +99,8 @@ export const createLeaseLock = (cluster: Cluster, namespace: string, name: strin
   };
 };
 
-interface LockClaim {
+/** The identity and the token with which this run acquires the lock. */
+export interface LockClaim {
   readonly holder: LockHolder;
   readonly token: string;
 }
@@ -160,14 +161,14 @@ const acquireLease = async (
 ): Promise<LockAcquisition> => {
   let lastProblem: CallProblem = { kind: 'conflict', message: 'too many conflicts while acquiring the Lease' };
   let isNew = false;
-  for (let conflicts = 0; conflicts < MAX_CONFLICTS; ) {
+  for (let conflicts = 0; conflicts < MAX_CONFLICTS; conflicts += 1) {
     const readResult = await readLease(signal);
     if (readResult.kind !== 'ok') return { kind: 'failed', problem: readResult };
     const lease = readResult.value;
     const holder = lease === null ? null : getLeaseHolder(lease);
     if (lease !== null && holder !== null && holder !== claim.holder.id) {
       const expiry = await waitForLeaseExpiry(lease, readLease, clock, signal);
-      if (expiry.kind !== 'still') return expiry;
+      if (expiry.kind !== 'available') return expiry;
     }
     isNew = lease === null || (isNew && holder === claim.holder.id);
     const sentAt = clock.now();
@@ -179,21 +180,20 @@ const acquireLease = async (
     const isRetryable = response.kind === 'conflict' || response.kind === 'missing' || response.kind === 'unreachable';
     if (!isRetryable) return { kind: 'failed', problem: response };
     if (response.kind === 'unreachable') lastProblem = response;
-    conflicts += 1;
   }
   return { kind: 'failed', problem: lastProblem };
 };
 
 /**
  * Watches another run's Lease for its whole duration. The clocks of two machines are never compared, and only a renewal
- * counts. Returns `held` if a live holder renews or takes the Lease, and `still` if it can be taken.
+ * counts. Returns `held` if a live holder renews or takes the Lease, and `available` if it can be taken.
  */
 const waitForLeaseExpiry = async (
   lease: KubeObject,
   readLease: Lock['read'],
   clock: Clock,
   signal: AbortSignal,
-): Promise<LockAcquisition | { readonly kind: 'still' }> => {
+): Promise<LockAcquisition | { readonly kind: 'available' }> => {
   let watchedMs = 0;
   let readAt = clock.now();
   while (watchedMs < LEASE_SECONDS * 1000) {
@@ -205,16 +205,16 @@ const waitForLeaseExpiry = async (
     const readResult = await readLease(signal);
     if (readResult.kind !== 'ok') return { kind: 'failed', problem: readResult };
     const currentLease = readResult.value;
-    if (currentLease === null || getLeaseHolder(currentLease) === null) return { kind: 'still' };
+    if (currentLease === null || getLeaseHolder(currentLease) === null) return { kind: 'available' };
     if (currentLease.metadata.resourceVersion !== lease.metadata.resourceVersion)
       return { kind: 'held', lease: currentLease };
     watchedMs += Math.min(clock.now() - readAt, MAX_COUNTED_POLL_MS);
     readAt = clock.now();
   }
-  return { kind: 'still' };
+  return { kind: 'available' };
 };
 
-const buildLockAnnotations = ({ holder, token }: LockClaim): Readonly<Record<string, string>> => ({
+export const buildLockAnnotations = ({ holder, token }: LockClaim): Readonly<Record<string, string>> => ({
   [LOCK_TOKEN_ANNOTATION]: token,
   ...(holder.runUrl === null ? {} : { [LOCK_RUN_URL_ANNOTATION]: holder.runUrl }),
 });

@@ -50,10 +50,9 @@ const listLeasesWithoutState = (
   const stateKeys = new Set(states.map(toNamespacedName));
   return leases
     .filter((lease) => !stateKeys.has(toNamespacedName(lease)))
-    .flatMap((lease) => {
-      const rollout = toOpenRollout(lease, listedNamespace);
-      return rollout === null ? [] : [{ ...rollout, lockOnly: true }];
-    });
+    .map((lease) => toOpenRollout(lease, listedNamespace))
+    .filter((rollout) => rollout !== null)
+    .map((rollout) => ({ ...rollout, lockOnly: true }));
 };
 
 const compareByNamespaceAndName = (a: OpenRollout, b: OpenRollout): number => {

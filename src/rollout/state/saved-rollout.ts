@@ -154,8 +154,8 @@ const findStateBoundsViolation = ({ plan, step, metrics }: Rollout, bounds: Stat
   );
   if (unexpectedObject !== undefined) return `the state lists ${formatObjectRef(unexpectedObject)} as a router object`;
   const { autoscaler, hpa, companions, made = [] } = target;
-  const otherRefs = [...[autoscaler, hpa, ...companions].flatMap((entry) => entry?.ref ?? []), ...made];
-  const foreignRef = otherRefs.find((ref) => ref.namespace !== bounds.namespace);
+  const otherRefs = [autoscaler?.ref, hpa?.ref, ...companions.map(({ ref }) => ref), ...made];
+  const foreignRef = otherRefs.find((ref) => ref !== undefined && ref.namespace !== bounds.namespace);
   if (foreignRef !== undefined) return `the state lists ${formatObjectRef(foreignRef)}, which is in another namespace`;
   if (step >= plan.steps.length) return 'the state refers to a step that is not in its plan';
   const isPlanned = plan.metrics.every(({ name }, index) => metrics[index]?.name === name);

@@ -11,17 +11,12 @@ import { buildStateObjectName } from '../../kube/objects/state-name.ts';
 import type { Rollout } from '../../model/rollout.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { CallProblem, Cluster } from '../../ports/cluster.ts';
-import type {
-  AcquireLockResult,
-  LockHolder,
-  SavedRollout,
-  StateStore,
-  StateWriteResult,
-} from '../../ports/state-store.ts';
-import type { Ms } from '../../util/units.ts';
+import type { AcquireLockResult, SavedRollout, StateStore, StateWriteResult } from '../../ports/state-store.ts';
+import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import { createCommandChannel } from './commands.ts';
 import {
   buildConditionalDeleteRequest,
+  buildLockAnnotations,
   createLeaseLock,
   describeLeaseLoss,
   getLeaseAcquireTime,
@@ -32,6 +27,7 @@ import {
   LOCK_RUN_URL_ANNOTATION,
   LOCK_TOKEN_ANNOTATION,
   type Lock,
+  type LockClaim,
   STATE_LABELS,
 } from './lock.ts';
 import {
@@ -161,15 +157,15 @@ const acquireLockAndState = async (
       sentAt: null,
     };
   }
-  const state = await retryWhileApiUnavailable(context, signal, async () => {
-    const claimed = await claimStateConfigMap(context, claim, signal);
-    return { problem: claimed.kind === 'ok' ? null : claimed, claimed };
+  const claimed = await retryWhileApiUnavailable(context, signal, async () => {
+    const response = await claimStateConfigMap(context, claim, signal);
+    return response.kind === 'ok' ? ok(response.value) : problem(response);
   });
-  if (state.claimed.kind !== 'ok') {
+  if (!claimed.ok) {
     await releaseUnusedLock(context, claim, acquisition.isNew, signal);
-    return { acquired: buildAcquireFailure(state.claimed), sentAt: null };
+    return { acquired: buildAcquireFailure(claimed.problem), sentAt: null };
   }
-  const { value } = state.claimed;
+  const { value } = claimed;
   const rollout = value === null ? null : parseStateConfigMap(value, context.bounds);
   return { acquired: { kind: 'acquired', token: claim.token, rollout }, sentAt: acquisition.sentAt };
 };
@@ -178,15 +174,15 @@ const acquireLockAndState = async (
 const RETRY_DELAYS_MS: readonly Ms[] = [200, 800, 2_000, 4_000];
 
 /** Retries while the API server is unreachable or throttling, and returns the last response. */
-const retryWhileApiUnavailable = async <Result extends { readonly problem: CallProblem | null }>(
+const retryWhileApiUnavailable = async <Value>(
   { clock }: StoreContext,
   signal: AbortSignal,
-  attempt: () => Promise<Result>,
-): Promise<Result> => {
+  attempt: () => Promise<Result<Value, CallProblem>>,
+): Promise<Result<Value, CallProblem>> => {
   let response = await attempt();
   for (const pauseMs of RETRY_DELAYS_MS) {
-    const kind = response.problem?.kind;
-    if (signal.aborted || (kind !== 'unreachable' && kind !== 'throttled')) break;
+    if (response.ok || signal.aborted) break;
+    if (response.problem.kind !== 'unreachable' && response.problem.kind !== 'throttled') break;
     await clock.sleepUntil(clock.now() + pauseMs, signal).catch(() => {});
     response = await attempt();
   }
@@ -203,7 +199,7 @@ const releaseUnusedLock = (
   retryWhileApiUnavailable(context, signal, async () => {
     const { lock } = context;
     const result = await (isNew ? lock.remove(holder, token, signal) : lock.free(holder, token, signal));
-    return { problem: result.kind === 'failed' ? result.problem : null };
+    return result.kind === 'failed' ? problem(result.problem) : ok(null);
   });
 
 const buildAcquireFailure = (problem: CallProblem): AcquireLockResult => ({ kind: 'failed', problem });
@@ -242,12 +238,6 @@ const releaseLockAndState = async (
 
 const MAX_CONFLICTS = 5;
 
-/** The identity and the token with which this run acquired the lock. */
-interface LockClaim {
-  readonly holder: LockHolder;
-  readonly token: string;
-}
-
 interface StoreContext {
   readonly cluster: Cluster;
   readonly clock: Clock;
@@ -285,11 +275,6 @@ const restoreDeletedLease = async (
   const hasOwnToken = state.value?.metadata.annotations?.[LOCK_TOKEN_ANNOTATION] === token;
   return hasOwnToken ? context.lock.restore(holder, token, signal) : { kind: 'gone' };
 };
-
-const buildLockAnnotations = ({ holder, token }: LockClaim): Readonly<Record<string, string>> => ({
-  [LOCK_TOKEN_ANNOTATION]: token,
-  ...(holder.runUrl === null ? {} : { [LOCK_RUN_URL_ANNOTATION]: holder.runUrl }),
-});
 
 /**
  * Writes this run's token on the state ConfigMap, so that no other run can save from then on. The response contains the
@@ -340,9 +325,11 @@ const saveRolloutState = async (
     if (saved.kind !== 'conflict' && saved.kind !== 'missing') return { kind: 'failed', problem: saved };
     const ownershipFailure = await checkLeaseOwnership(context, claim, signal);
     if (ownershipFailure !== null) return ownershipFailure;
-    const createResult = saved.kind === 'missing' ? await createStateConfigMap(context, claim, data, signal) : null;
-    if (createResult !== null && createResult.kind !== 'conflict')
-      return createResult.kind === 'ok' ? { kind: 'saved' } : buildSaveFailure(createResult);
+    if (saved.kind === 'missing') {
+      const created = await createStateConfigMap(context, claim, data, signal);
+      if (created.kind === 'ok') return { kind: 'saved' };
+      if (created.kind !== 'conflict') return buildSaveFailure(created);
+    }
     const claimed = await claimStateConfigMap(context, claim, signal);
     if (claimed.kind !== 'ok') return buildSaveFailure(claimed);
   }

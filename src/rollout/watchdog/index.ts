@@ -71,31 +71,36 @@ const getWatchdogHealth = (job: KubeObject): WatchdogHealth => {
 
 const buildWatchdogRemovalRequests = (cache: ObjectCache, target: Target): readonly WriteRequest[] => {
   const job = getCachedObject(cache, getWatchdogJobRef(target));
-  return job === null || !isManagedByAction(job) || job.metadata.deletionTimestamp !== undefined
-    ? []
-    : [buildJobDeleteRequest(job, target)];
+  if (job === null || !isManagedByAction(job) || job.metadata.deletionTimestamp !== undefined) return [];
+  return [buildJobDeleteRequest(job, target)];
 };
 
-const createWatchdogJobRequestBuilder =
-  (configuredSpec: WatchdogSpec | null): Watchdog['creation'] =>
-  (orders, stateUid) => {
-    const { target, watchdog } = orders.plan;
-    if (configuredSpec === null || watchdog === null) return [];
-    const body: Json = JSON.parse(JSON.stringify(buildWatchdogJob(orders, stateUid, configuredSpec)));
-    return [{ verb: 'create', ref: getWatchdogJobRef(target), contentType: 'application/json', body }];
-  };
+const buildWatchdogCreateRequests = (
+  configuredSpec: WatchdogSpec | null,
+  orders: WatchdogOrders,
+  stateUid: string,
+): readonly WriteRequest[] => {
+  const { target, watchdog } = orders.plan;
+  if (configuredSpec === null || watchdog === null) return [];
+  const body: Json = JSON.parse(JSON.stringify(buildWatchdogJob(orders, stateUid, configuredSpec)));
+  return [{ verb: 'create', ref: getWatchdogJobRef(target), contentType: 'application/json', body }];
+};
 
-const createWatchdogStarter =
-  (configuredSpec: WatchdogSpec | null): Watchdog['start'] =>
-  (cache, orders) => {
-    const { target } = orders.plan;
-    const stateUid = getCachedObject(cache, getStateConfigMapRef(target))?.metadata.uid;
-    if (stateUid === undefined) return [];
-    const job = findCurrentWatchdogJob(cache, target);
-    if (job !== null && getWatchdogHealth(job).kind !== 'dead') return [];
-    const createRequests = createWatchdogJobRequestBuilder(configuredSpec)(orders, stateUid);
-    return createRequests.length === 0 ? [] : [...buildWatchdogRemovalRequests(cache, target), ...createRequests];
-  };
+/** Builds the requests that create the watchdog Job, or that replace a dead one or one from an earlier rollout. */
+const buildWatchdogReplaceRequests = (
+  configuredSpec: WatchdogSpec | null,
+  cache: ObjectCache,
+  orders: WatchdogOrders,
+): readonly WriteRequest[] => {
+  const { target } = orders.plan;
+  const stateUid = getCachedObject(cache, getStateConfigMapRef(target))?.metadata.uid;
+  if (stateUid === undefined) return [];
+  const job = findCurrentWatchdogJob(cache, target);
+  if (job !== null && getWatchdogHealth(job).kind !== 'dead') return [];
+  const createRequests = buildWatchdogCreateRequests(configuredSpec, orders, stateUid);
+  if (createRequests.length === 0) return [];
+  return [...buildWatchdogRemovalRequests(cache, target), ...createRequests];
+};
 
 /**
  * Creates the watchdog adapter. The watchdog is a Job that needs only kubectl and a shell, and nothing installed in the
@@ -108,8 +113,8 @@ export const createJobWatchdog = (configuredSpec: WatchdogSpec | null): Watchdog
   ],
   ref: getWatchdogJobRef,
   reads: (target) => [getWatchdogJobRef(target), getStateConfigMapRef(target)],
-  creation: createWatchdogJobRequestBuilder(configuredSpec),
-  start: createWatchdogStarter(configuredSpec),
+  creation: (orders, stateUid) => buildWatchdogCreateRequests(configuredSpec, orders, stateUid),
+  start: (cache, orders) => buildWatchdogReplaceRequests(configuredSpec, cache, orders),
   remove: buildWatchdogRemovalRequests,
   health: (cache, target) => {
     const job = findCurrentWatchdogJob(cache, target);
@@ -129,10 +134,12 @@ const listRollbackPatchTargets = ({
   made = [],
   canaryService,
   canaryDeployment,
-}: Target): readonly ObjectRef[] =>
-  routes.length === 0
-    ? [createObjectRef(DEPLOYMENT, namespace, canaryDeployment)]
-    : [...routes, ...made, ...(canaryService === null ? [] : [createObjectRef(SERVICE, namespace, canaryService)])];
+}: Target): readonly ObjectRef[] => {
+  if (routes.length === 0) return [createObjectRef(DEPLOYMENT, namespace, canaryDeployment)];
+  const refs = [...routes, ...made];
+  if (canaryService !== null) refs.push(createObjectRef(SERVICE, namespace, canaryService));
+  return refs;
+};
 
 const formatPolicyRule = (ref: ObjectRef, verbs: string): string =>
   `  - { apiGroups: ["${getApiGroup(ref)}"], resources: ["${ref.plural}"], resourceNames: [${JSON.stringify(ref.name)}], verbs: [${verbs}] }`;
