@@ -122,44 +122,6 @@ const hasDesiredTraffic = (
   return planned.ok && planned.value.length === 0;
 };
 
-/** A watch is opened at most this often, in case it is rejected or ends at once. */
-const WATCH_RETRY_MS: Ms = 60_000;
-
-/**
- * Watches the canary and calls `onPodsLost` as soon as fewer of its pods are ready. Polls during a step are seconds
- * apart, and until the next one those pods' users, or with some routers all users, get errors.
- *
- * The watch only triggers an early poll. Without the `watch` permission, or if the connection dies unnoticed, the next
- * poll sees the same. It ends when the signal fires, and never throws.
- */
-export const watchCanaryReadyPods = async (
-  { cluster, workload, clock }: Pick<ReconcileContext, 'cluster' | 'workload' | 'clock'>,
-  target: Target,
-  signal: AbortSignal,
-  onPodsLost: () => void,
-): Promise<void> => {
-  const ref = workload.canary(target);
-  const watchRef = { ...createListRef(ref, ref.namespace), fieldSelector: `metadata.name=${ref.name}` };
-  const countReadyPods = (object: KubeObject | null): number => {
-    const cache: ObjectCache = { objects: new Map([[toCacheKey(ref), object]]), lists: new Map() };
-    return workload.observe(cache, target).canary?.ready ?? 0;
-  };
-  let previousReady = 0;
-  while (!signal.aborted) {
-    const openedAt = clock.now();
-    try {
-      for await (const { type, object } of cluster.watch(watchRef, signal)) {
-        const currentReady = countReadyPods(type === 'DELETED' ? null : object);
-        if (currentReady < previousReady) onPodsLost();
-        previousReady = currentReady;
-      }
-    } catch {
-      // A watch that breaks is treated as ended, and is opened again later.
-    }
-    await clock.sleepUntil(openedAt + WATCH_RETRY_MS, signal).catch(() => {});
-  }
-};
-
 /**
  * Returns the cache with the nodes added, if a pod runs a different digest than the analysed one. The nodes can show
  * that it is the same image on another platform. Returns null if no digest differs, or if the nodes cannot be listed.

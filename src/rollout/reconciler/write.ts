@@ -1,11 +1,8 @@
-import { buildFencingTokenPath, type FencingGuard, readFencingToken } from '../../kube/objects/fencing-tokens.ts';
-import { buildRemoveOperation } from '../../kube/objects/json-patch.ts';
-import { buildManagedDeleteRequest, MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../kube/objects/managed.ts';
+import { buildManagedDeleteRequest } from '../../kube/objects/managed.ts';
 import {
   createObjectRef,
   DEPLOYMENT,
   formatObjectRef,
-  getCachedObject,
   isListRef,
   type ObjectCache,
   type ObjectRef,
@@ -21,7 +18,7 @@ import type { Traffic } from '../../model/traffic.ts';
 import type { CallProblem } from '../../ports/cluster.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { isRollbackWrite } from '../machine/effects.ts';
-import { isStableOnOldVersion, shouldPauseAtPromotion } from '../machine/phases/in-place.ts';
+import { findCommitBlocker } from './commit-check.ts';
 import type { ReconcileContext } from './context.ts';
 import {
   buildClaimRequest,
@@ -33,6 +30,7 @@ import {
 } from './fencing.ts';
 import { findForeignRouteChange, type WrittenSplits } from './foreign-change.ts';
 import { withLastReleaseAnnotation } from './last-release.ts';
+import { adoptLateCreatedObjects, buildAdoptionRequests } from './late-objects.ts';
 import { findUnreadRoute, listPollRefs, mergeCaches, readObjectsIntoCache } from './observe.ts';
 import {
   findForeignRouterObject,
@@ -235,7 +233,7 @@ export const executeWriteIntent = async (
       if (mustReadAgain) continue;
     }
     if (intent.kind === 'commit') {
-      const updateBlocker = await findStableUpdateBlocker(context, rollout, latestCache, signal);
+      const updateBlocker = await findCommitBlocker(context, rollout, latestCache, signal);
       if (updateBlocker !== null)
         return buildRejectedWriteOutcome('stable-changed', `Stable cannot be updated: ${updateBlocker}`, true);
     }
@@ -384,119 +382,4 @@ const toFailedWriteOutcome = (problem: CallProblem, subject: string, intent: Wri
     case 'unreachable':
       return { kind: 'failed', code: 'cluster-unreachable', reason };
   }
-};
-
-/**
- * True if the object belongs to this rollout but has an earlier holder's fencing token. A create request cannot be
- * fenced, so one sent before a run lost its lock may arrive after the next run has claimed all objects. No run would
- * then manage the new object.
- */
-const wasCreatedByPreviousHolder = (cache: ObjectCache, ref: ObjectRef, { holder, wayBack }: FencingGuard): boolean => {
-  const object = getCachedObject(cache, ref);
-  if (object === null || object.metadata.deletionTimestamp !== undefined) return false;
-  const token = readFencingToken(object, holder);
-  return (
-    object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE &&
-    readFencingToken(object, wayBack) === wayBack.value &&
-    token !== null &&
-    token !== holder.value
-  );
-};
-
-const listRolloutCreatedRefs = (target: Target): readonly ObjectRef[] => [
-  ...listRouterCreatedRefs(target),
-  ...listCanaryServiceRefs(target),
-  createObjectRef(DEPLOYMENT, target.namespace, target.canaryDeployment),
-  ...listPreviewObjectRefs(target),
-  ...target.companions.map(({ ref }) => ref),
-];
-
-/**
- * Builds the patch that claims an object which an earlier holder created. Past the point of no return it also removes
- * the rollback token, because rollback is never re-enabled.
- */
-const buildAdoptionPatch = (
-  cache: ObjectCache,
-  ref: ObjectRef,
-  guard: FencingGuard,
-  isCommitted: boolean,
-): WriteRequest | null => {
-  const claim = buildClaimRequest(cache, ref, [guard.holder]);
-  if (claim === null || !isCommitted || !Array.isArray(claim.body)) return claim;
-  return { ...claim, body: [...claim.body, buildRemoveOperation(buildFencingTokenPath(ref.kind, guard.wayBack))] };
-};
-
-const ADOPTING_INTENTS: readonly WriteIntent['kind'][] = ['traffic', 'restore-route', 'workload', 'unclaim'];
-
-/** Builds the claims for this rollout's objects that were created after the takeover had claimed all others. */
-const buildAdoptionRequests = (
-  { guard }: Pick<ReconcileContext, 'guard'>,
-  { plan: { target }, committedAt }: Rollout,
-  intent: WriteIntent,
-  cache: ObjectCache,
-): readonly WriteRequest[] => {
-  if (!ADOPTING_INTENTS.includes(intent.kind)) return [];
-  // At the final `unclaim` stage, only the router's objects can still be deleted, so only they are adopted.
-  const refs = intent.kind === 'unclaim' ? listRouterCreatedRefs(target) : listRolloutCreatedRefs(target);
-  return refs
-    .filter((ref) => wasCreatedByPreviousHolder(cache, ref, guard))
-    .map((ref) => buildAdoptionPatch(cache, ref, guard, committedAt !== null))
-    .filter((request) => request !== null);
-};
-
-/**
- * Claims the objects that an earlier holder created late, so that they are updated and deleted like the rest. The Lease
- * is renewed first, which proves that the other token belongs to a predecessor and not to a successor. Returns true if
- * the objects must be read again.
- */
-const adoptLateCreatedObjects = async (
-  { cluster, store }: Pick<ReconcileContext, 'cluster' | 'store'>,
-  requests: readonly WriteRequest[],
-  { signal, isWanted }: { readonly signal: AbortSignal; readonly isWanted: () => boolean },
-): Promise<boolean> => {
-  const renewal = await store.renew(signal);
-  if (renewal.kind !== 'saved' || !isWanted()) return false;
-  const responses = await Promise.all(requests.map((request) => cluster.send(request, { dryRun: false, signal })));
-  return responses.some(({ kind }) => kind === 'ok' || kind === 'conflict');
-};
-
-// The functions below make the last check before the point of no return: whether stable can still be updated.
-
-/**
- * True if a rollback is certain to be possible still. After a commit attempt whose response was lost, or a crash during
- * the commit, it may already be disabled.
- */
-const canRollBack = (
-  { guard, workload }: ReconcileContext,
-  { plan: { target }, stage }: Rollout,
-  cache: ObjectCache,
-): boolean => {
-  const refs = [...listCanaryServiceRefs(target), ...target.routes, workload.canary(target)];
-  return stage.attempts === 0 && refs.every((ref) => !isRollbackDisabled(getCachedObject(cache, ref), guard));
-};
-
-/**
- * Returns why updating stable would fail, based on a fresh read and a dry run. Returns null if no problem is found, or
- * if a rollback is not possible any more. With `until: promotion`, the user updates stable, so nothing is checked.
- */
-const findStableUpdateBlocker = async (
-  context: ReconcileContext,
-  rollout: Rollout,
-  cache: ObjectCache,
-  signal: AbortSignal,
-): Promise<string | null> => {
-  const { workload, guard, cluster } = context;
-  const { target } = rollout.plan;
-  if (workload.cannotUpdate === undefined || shouldPauseAtPromotion(rollout) || !canRollBack(context, rollout, cache))
-    return null;
-  const blocker = workload.cannotUpdate(cache, target, guard);
-  if (blocker !== null) return blocker;
-  if (!isStableOnOldVersion(rollout.plan, workload.observe(cache, target).stable))
-    return 'its pod template was changed';
-  const planned = workload.plan(cache, target, { kind: 'update-stable' }, guard);
-  if (!planned.ok) return planned.problem;
-  const responses = await Promise.all(planned.value.map((request) => cluster.send(request, { dryRun: true, signal })));
-  const refusal = responses.find(({ kind }) => kind === 'forbidden' || kind === 'invalid');
-  if (refusal === undefined || refusal.kind === 'ok') return null;
-  return `the server-side dry run was rejected: ${refusal.message}`;
 };

@@ -10,7 +10,7 @@ import { createInitialRollout } from '../../../../src/rollout/machine/start.ts';
 import { EMPTY_CACHE, listPollRefs, readObjectsIntoCache } from '../../../../src/rollout/reconciler/observe.ts';
 import { checkRouterObjectNamesFree } from '../../../../src/rollout/reconciler/router-objects.ts';
 import { executeWriteIntent } from '../../../../src/rollout/reconciler/write.ts';
-import { formatWatchdogRole } from '../../../../src/rollout/watchdog/index.ts';
+import { formatWatchdogRole } from '../../../../src/rollout/watchdog/role.ts';
 import { asRecord } from '../../../../src/util/shape.ts';
 import { ok, problem } from '../../../../src/util/units.ts';
 import { createFakeCluster, type FakeCluster } from '../../../fakes/cluster.ts';

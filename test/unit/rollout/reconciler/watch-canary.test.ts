@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { createObjectRef, DEPLOYMENT, type KubeObject } from '../../../../src/kube/objects/objects.ts';
 import type { Cluster } from '../../../../src/ports/cluster.ts';
-import { watchCanaryReadyPods } from '../../../../src/rollout/reconciler/observe.ts';
+import { watchCanaryReadyPods } from '../../../../src/rollout/reconciler/watch-canary.ts';
 import { deploymentWorkload } from '../../../../src/workloads/deployment/index.ts';
 import { createFakeClock } from '../../../fakes/clock.ts';
 import { createFakeCluster, type FakeCluster } from '../../../fakes/cluster.ts';

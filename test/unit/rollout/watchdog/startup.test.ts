@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../../../src/kube/objects/objects.ts';
-import { evaluateWatchdogStartup } from '../../../../src/rollout/watchdog/index.ts';
+import { evaluateWatchdogStartup } from '../../../../src/rollout/watchdog/startup.ts';
 import { buildRouteWatchdogOrders } from './orders.ts';
 
 const { plan } = buildRouteWatchdogOrders();

@@ -1,0 +1,93 @@
+// Adopts the objects that an earlier holder of the lock created after this run had taken over.
+
+import { buildFencingTokenPath, type FencingGuard, readFencingToken } from '../../kube/objects/fencing-tokens.ts';
+import { buildRemoveOperation } from '../../kube/objects/json-patch.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../kube/objects/managed.ts';
+import {
+  createObjectRef,
+  DEPLOYMENT,
+  getCachedObject,
+  type ObjectCache,
+  type ObjectRef,
+  type WriteRequest,
+} from '../../kube/objects/objects.ts';
+import { listPreviewObjectRefs } from '../../kube/objects/preview-objects.ts';
+import type { Target } from '../../model/plan.ts';
+import type { Rollout, WriteIntent } from '../../model/rollout.ts';
+import type { ReconcileContext } from './context.ts';
+import { buildClaimRequest, listCanaryServiceRefs } from './fencing.ts';
+import { listRouterCreatedRefs } from './router-objects.ts';
+
+/**
+ * True if the object belongs to this rollout but has an earlier holder's fencing token. A create request cannot be
+ * fenced, so one sent before a run lost its lock may arrive after the next run has claimed all objects. No run would
+ * then manage the new object.
+ */
+const wasCreatedByPreviousHolder = (cache: ObjectCache, ref: ObjectRef, { holder, wayBack }: FencingGuard): boolean => {
+  const object = getCachedObject(cache, ref);
+  if (object === null || object.metadata.deletionTimestamp !== undefined) return false;
+  const token = readFencingToken(object, holder);
+  return (
+    object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE &&
+    readFencingToken(object, wayBack) === wayBack.value &&
+    token !== null &&
+    token !== holder.value
+  );
+};
+
+const listRolloutCreatedRefs = (target: Target): readonly ObjectRef[] => [
+  ...listRouterCreatedRefs(target),
+  ...listCanaryServiceRefs(target),
+  createObjectRef(DEPLOYMENT, target.namespace, target.canaryDeployment),
+  ...listPreviewObjectRefs(target),
+  ...target.companions.map(({ ref }) => ref),
+];
+
+/**
+ * Builds the patch that claims an object which an earlier holder created. Past the point of no return it also removes
+ * the rollback token, because rollback is never re-enabled.
+ */
+const buildAdoptionPatch = (
+  cache: ObjectCache,
+  ref: ObjectRef,
+  guard: FencingGuard,
+  isCommitted: boolean,
+): WriteRequest | null => {
+  const claim = buildClaimRequest(cache, ref, [guard.holder]);
+  if (claim === null || !isCommitted || !Array.isArray(claim.body)) return claim;
+  return { ...claim, body: [...claim.body, buildRemoveOperation(buildFencingTokenPath(ref.kind, guard.wayBack))] };
+};
+
+const ADOPTING_INTENTS: readonly WriteIntent['kind'][] = ['traffic', 'restore-route', 'workload', 'unclaim'];
+
+/** Builds the claims for this rollout's objects that were created after the takeover had claimed all others. */
+export const buildAdoptionRequests = (
+  { guard }: Pick<ReconcileContext, 'guard'>,
+  { plan: { target }, committedAt }: Rollout,
+  intent: WriteIntent,
+  cache: ObjectCache,
+): readonly WriteRequest[] => {
+  if (!ADOPTING_INTENTS.includes(intent.kind)) return [];
+  // At the final `unclaim` stage, only the router's objects can still be deleted, so only they are adopted.
+  const refs = intent.kind === 'unclaim' ? listRouterCreatedRefs(target) : listRolloutCreatedRefs(target);
+  return refs
+    .filter((ref) => wasCreatedByPreviousHolder(cache, ref, guard))
+    .map((ref) => buildAdoptionPatch(cache, ref, guard, committedAt !== null))
+    .filter((request) => request !== null);
+};
+
+/**
+ * Claims the objects that an earlier holder created late, so that they are updated and deleted like the rest. The Lease
+ * is renewed first, which proves that the other token belongs to a predecessor and not to a successor. Returns true if
+ * the objects must be read again.
+ */
+export const adoptLateCreatedObjects = async (
+  { cluster, store }: Pick<ReconcileContext, 'cluster' | 'store'>,
+  requests: readonly WriteRequest[],
+  { signal, isWanted }: { readonly signal: AbortSignal; readonly isWanted: () => boolean },
+): Promise<boolean> => {
+  const renewal = await store.renew(signal);
+  if (renewal.kind !== 'saved' || !isWanted()) return false;
+  const responses = await Promise.all(requests.map((request) => cluster.send(request, { dryRun: false, signal })));
+  return responses.some(({ kind }) => kind === 'ok' || kind === 'conflict');
+};
