@@ -52,6 +52,7 @@ export const applicationRefSchema = z.object({
 });
 
 const changeSchema = z.object({
+  /** The object that the release changes. */
   ref: applicationRefSchema,
   action: z.enum(['create', 'update', 'restart', 'delete']),
   /**
@@ -66,7 +67,9 @@ export type ApplicationChange = Infer<typeof changeSchema>;
 
 const configCopySchema = z.object({
   kind: z.enum(['ConfigMap', 'Secret']),
+  /** The name of the original ConfigMap or Secret. */
   name: objectNameSchema,
+  /** The name of the copy that the canary's pods read. */
   copy: objectNameSchema,
 });
 /**
@@ -75,12 +78,14 @@ const configCopySchema = z.object({
 export type ConfigCopy = Infer<typeof configCopySchema>;
 
 const migrationSchema = z.object({
+  /** The Job or Helm hook that the migration creates. */
   ref: applicationRefSchema,
   /**
    * The migration's position among those in the release's files. The position identifies it, because its name may be
    * random.
    */
   index: countSchema,
+  /** True if the migration is a Helm hook. */
   isHook: flagSchema,
   /** When the migration runs. Helm's post-upgrade hooks run `after` the upgrade. */
   when: z.enum(['before', 'after']),
@@ -91,21 +96,26 @@ const migrationSchema = z.object({
   mark: textSchema,
   /** True if an object left behind by an earlier release is deleted before the migration is created. */
   replaces: z.boolean(),
+  /** The results after which the migration's object is deleted, as a Helm hook's delete policy requests. */
   deleteOn: z.array(z.enum(['succeeded', 'failed'])).max(2),
   /** The Job's `ttlSecondsAfterFinished`. It is set on the Job only after the Job's result has been saved. */
   ttl: countSchema.exactOptional(),
+  /** The time limit of a Helm hook, which is Helm's `--timeout`. Unset for other migrations. */
   timeoutMs: durationSchema.exactOptional(),
 });
 /** A Job that the user lists as a migration, or a Helm hook of any kind. */
 export type PlannedMigration = Infer<typeof migrationSchema>;
 
 export const applicationSchema = z.object({
+  /** The input with which the application is released. */
   via: z.enum(['helm', 'apply', 'followers']),
   /** The digest that identifies the release. A workflow job whose files have a different digest does not apply them. */
   digest: textSchema,
   /** With `command: rollback`, the digest of the release that is being undone. */
   undoes: textSchema.exactOptional(),
+  /** The objects that the release creates, updates, restarts or deletes. */
   changes: z.array(changeSchema).max(MAX_APPLICATION_CHANGES),
+  /** The ConfigMaps and Secrets that are copied for the canary's pods. */
   copies: z.array(configCopySchema).max(200),
   migrations: z.array(migrationSchema).max(200),
   /**
@@ -115,6 +125,7 @@ export const applicationSchema = z.object({
   restartsStable: flagSchema,
   /** True if this release creates stable, which has never been ready before. */
   isFirst: flagSchema,
+  /** The Helm release. Unset if the application is not released with `helm`. */
   helm: z
     .object({
       release: objectNameSchema,
@@ -142,6 +153,7 @@ export type PlannedApplication = Infer<typeof applicationSchema>;
 export const applicationProgressSchema = z.object({
   /** The start time of each task, by task key. Only tasks that the next run must know about are recorded. */
   started: z.record(textSchema, instantSchema),
+  /** The keys of the tasks that have finished. */
   done: z.array(textSchema).max(6 * MAX_APPLICATION_CHANGES),
   /** Set if stable has the new version, but the rest of the release failed or has not been applied yet. */
   failure: reasonSchema.exactOptional(),

@@ -5,6 +5,7 @@ import { countSchema, durationSchema, type Infer, pollIntervalSchema, textSchema
 export const plannedProviderSchema = z.object({
   /** The provider's name, as written in the `store` input. */
   name: textSchema,
+  /** The length of one time bucket. */
   bucketMs: pollIntervalSchema,
   /** How long after its end a time bucket is treated as complete. */
   delayMs: durationSchema,

@@ -13,6 +13,7 @@ export const plannedCheckSchema = z.object({
   status: countSchema.nullable(),
   /** Text that the response body must contain. */
   body: textSchema.nullable(),
+  /** The time limit for the response to one attempt of the smoke test. */
   withinMs: durationSchema,
 });
 
@@ -39,6 +40,7 @@ export type SmokeOutcome =
 const workflowFileSchema = z.string().regex(/^[^/\\\p{C}]{1,200}\.ya?ml$|^(?=.*\/)\P{C}{1,202}$/u);
 
 export const plannedWorkflowSchema = z.object({
+  /** The workflow's file name, or the workspace path of a Job manifest. */
   file: workflowFileSchema,
   /** The time limit from requesting the check until it ends, including any time that it spends waiting. */
   withinMs: durationSchema,
@@ -86,10 +88,15 @@ const workflowRunSchema = z.object({ id: z.number().int().positive(), url: textS
 export type WorkflowRun = Infer<typeof workflowRunSchema>;
 
 export const requestedCheckSchema = z.object({
+  /** The `file` of the planned check that was requested. */
   file: workflowFileSchema,
   /** The index of the step that the check tests, or -1 for a check that must pass before the canary gets users. */
   step: z.number().int().min(-1),
+  /**
+   * When the check was requested. A takeover moves this time forward by the period in which no job polled the check.
+   */
   askedAt: instantSchema,
+  /** When the check reached its final state, or null until then. */
   endedAt: instantSchema.nullable(),
   /**
    * The state of a workflow or Job check:

@@ -33,9 +33,11 @@ const plannedRequestSchema = z.object({
   rate: z.number().int().min(1).max(MAX_LOAD_RATE.url),
   /** The expected HTTP status. If null, any status from 200 to 399 passes. */
   status: countSchema.nullable(),
+  /** The time limit for the response to one generated request. */
   withinMs: durationSchema.max(30_000),
   /** The minimum size of the response body in bytes. If null, the size is compared with stable's responses. */
   minSize: countSchema.nullable(),
+  /** True if the canary's latency for this request is compared with stable's. */
   comparesLatency: z.boolean(),
 });
 export type PlannedRequest = Infer<typeof plannedRequestSchema>;
@@ -52,7 +54,9 @@ export const plannedLoadSchema = z
     requests: z.array(plannedRequestSchema).min(1).max(MAX_LOAD_REQUESTS),
     /** The number of rounds that must be analysed before the canary gets traffic, or more traffic. */
     rounds: countSchema,
+    /** True if the requests go to `load-url`, and not through the API server's pod proxy. */
     hasUrl: flagSchema,
+    /** True if the requests need the headers from `load-headers`. */
     hasHeaders: flagSchema,
   })
   .refine(
@@ -134,11 +138,15 @@ export const formatLoadMetricName = (signal: LoadSignal): string => `load: ${sig
 const recentValuesSchema = z.array(countSchema).max(100);
 
 const requestStateSchema = z.object({
+  /** The evidence that the canary's responses fail more often than stable's. */
   errors: evidenceSchema,
+  /** The evidence that the canary's responses are too slow more often than stable's. */
   latency: evidenceSchema,
+  /** The evidence that the canary's response bodies are too small more often than stable's. */
   size: evidenceSchema,
-  /** The latency (`times`, in ms) and the body size (`sizes`, in bytes) of stable's latest successful responses. */
+  /** The latencies in ms of stable's latest successful responses. */
   times: recentValuesSchema,
+  /** The body sizes in bytes of stable's latest successful responses. */
   sizes: recentValuesSchema,
   /** The canary's most recent error, such as `status 404`. */
   lastError: textSchema.nullable(),
@@ -146,6 +154,7 @@ const requestStateSchema = z.object({
 export type RequestState = Infer<typeof requestStateSchema>;
 
 export const loadStateSchema = z.object({
+  /** The analysis of each entry of the plan's `load.requests`, in the same order. */
   requests: z.array(requestStateSchema).max(MAX_LOAD_REQUESTS),
   /** The number of rounds that have been analysed. */
   rounds: countSchema,
@@ -155,6 +164,7 @@ export const loadStateSchema = z.object({
   suspectUntil: countSchema,
   /** Why the latest round of generated requests could not be analysed, or null if it was. */
   trouble: textSchema.nullable(),
+  /** The signal on which the canary failed under load, or null if it has not failed. */
   failure: z.object({ signal: z.enum(LOAD_SIGNALS), explanation: textSchema }).nullable(),
 });
 export type LoadState = Infer<typeof loadStateSchema>;

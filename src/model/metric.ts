@@ -41,11 +41,13 @@ const riskDifferenceSchema = z.object({ weight: countSchema, sum: z.number().fin
 export type RiskDifference = Infer<typeof riskDifferenceSchema>;
 
 const evidenceStartSchema = z.object({
+  /** The step from which this evidence was accumulated. */
   step: countSchema,
   /** The log-likelihood ratios, one for each regression size that the sequential test considers. */
   logs: logRatiosSchema,
-  /** The requests and failures of each version since the start of `step`. */
+  /** The requests and failures of the version under test since the start of `step`. */
   subject: requestCountsSchema,
+  /** The requests and failures of the reference version since the start of `step`. */
   reference: requestCountsSchema,
   /**
    * The difference in error rate since the start of `step`, which the backstop test uses. Unset in a state that an
@@ -57,6 +59,7 @@ const evidenceStartSchema = z.object({
 export type EvidenceStart = Infer<typeof evidenceStartSchema>;
 
 export const evidenceSchema = z.object({
+  /** The evidence for each step at which a regression may have begun. */
   starts: z.array(evidenceStartSchema).max(1000),
   /**
    * For each version, the log-likelihood ratios against the null hypothesis "the error rate is at most `ceiling`", in
@@ -73,8 +76,9 @@ export const evidenceSchema = z.object({
    * each tested multiple N.
    */
   safe: logRatiosSchema,
-  /** The total requests and failures of each version that the evidence is based on. */
+  /** The total requests and failures of the version under test that the evidence is based on. */
   subject: requestCountsSchema,
+  /** The total requests and failures of the reference version that the evidence is based on. */
   reference: requestCountsSchema,
 });
 /**
@@ -87,8 +91,11 @@ export type Evidence = Infer<typeof evidenceSchema>;
 
 const dispersionSumsSchema = z.object({
   failures: countSchema,
+  /** The sum of the squared differences between the observed and the expected numbers of failures. */
   deviation: countSchema,
+  /** The expected value of `deviation` if failures are independent. */
   expected: z.number(),
+  /** The variance of `deviation` if failures are independent. */
   variance: z.number(),
 });
 /** The running sums from which overdispersion is estimated. */
@@ -134,6 +141,7 @@ export const verdictSchema = z.object({
   odds: z.number().nullable(),
   /** A one-sentence explanation of the verdict, with the measured numbers. */
   explanation: textSchema,
+  /** The preset's signal that caused the verdict. Unset if the overall error rate or latency decided it. */
   cause: z.enum(PRESET_FAILURE_CAUSES).exactOptional(),
 });
 /** One metric's verdict on the data of a step. */
@@ -149,6 +157,7 @@ const streamSchema = z.object({
   pending: buildPerVersionSchema(requestCountsSchema.nullable()),
   /** Each version's requests and failures over the whole rollout. */
   total: buildPerVersionSchema(requestCountsSchema),
+  /** The state of the sequential test for this stream. */
   evidence: evidenceSchema,
   /**
    * The burstiness of failures, as learnt during the rollout. If unset, the dispersion factor from the plan applies.
@@ -211,11 +220,9 @@ const latencyProfilesSchema = z.object({
   /** The latency counts of the most recent requests up to `at`. Older requests decay over time. */
   recent: routeCountsSchema,
   at: instantSchema,
-  /**
-   * The latency counts of all requests since the short warm-up ended (`started`), and since the long warm-up ended
-   * (`warm`).
-   */
+  /** The latency counts of all requests since the short warm-up ended. */
   started: routeCountsSchema,
+  /** The latency counts of all requests since the long warm-up ended. */
   warm: routeCountsSchema,
 });
 /** The latency of both versions, by HTTP route. It is used to detect a slowdown. */
@@ -229,6 +236,7 @@ const warmUpSchema = z.object({ since: instantSchema, pods: countSchema, request
 export type WarmUp = Infer<typeof warmUpSchema>;
 
 const uncountedErrorsSchema = z.object({
+  /** The number of 5xx responses in the `requests` series. */
   errors: countSchema,
   /** The number of failures that the `failures` selector counted in the same period, if it reads a different metric. */
   counted: countSchema,
@@ -240,6 +248,7 @@ export type UncountedErrors = Infer<typeof uncountedErrorsSchema>;
 
 export const metricStateSchema = z.object({
   name: textSchema,
+  /** The earliest time at which the metric is queried again. */
   nextAt: instantSchema,
   /**
    * The streams of the sequential test: one for an error metric, and one for each bound of a latency metric. A `query`
@@ -248,22 +257,25 @@ export const metricStateSchema = z.object({
   streams: z.array(streamSchema).max(50),
   /** The number of failures of each canary pod that had any, for at most 50 pods. */
   failuresByPod: z.record(z.string().max(253), countSchema),
+  /**
+   * The pods whose counters decreased, until a poll of the pods shows whether they restarted. The list is always saved
+   * empty.
+   */
   doubts: widenSchemaType<readonly SuspectedCounterReset[]>(z.tuple([])),
   /** The version that the evidence is about. */
   subject: z.enum(['stable', 'canary']),
   /** For a dry-run metric, when it would first have rolled the release back, and why. */
   wouldHave: z.object({ at: instantSchema, step: z.number().int().min(-1), explanation: textSchema }).nullable(),
-  /**
-   * Each version's requests and failures in the current step (`step`) and in the whole rollout (`total`). A `query`
-   * metric does not use them.
-   */
+  /** Each version's requests and failures in the current step. A `query` metric does not use them. */
   step: buildPerVersionSchema(requestCountsSchema),
+  /** Each version's requests and failures in the whole rollout. A `query` metric does not use them. */
   total: buildPerVersionSchema(requestCountsSchema),
   /**
-   * Each version's requests between scrapes taken after the weight was verified, and the number of those scrapes. The
-   * observed traffic share is computed from them.
+   * Each version's requests between scrapes taken after the weight was verified. The observed traffic share is computed
+   * from them.
    */
   share: buildPerVersionSchema(countSchema),
+  /** The number of scrapes that `share` was counted from. */
   shareScrapes: countSchema,
   /**
    * For how long each version's requests in `share` were counted. The periods differ, because each pod is scraped at
@@ -283,24 +295,23 @@ export const metricStateSchema = z.object({
   sampledAt: instantSchema.nullable(),
   /** For a provider with time buckets, the end of the newest bucket that was read for each version. */
   toldUntil: buildPerVersionSchema(instantSchema).exactOptional(),
-  /**
-   * For a `query` metric: each version's last value, the number of measurements in this step, and how many of them
-   * failed.
-   */
+  /** For a `query` metric, each version's last value. */
   value: buildPerVersionSchema(z.number().nullable()),
+  /** For a `query` metric, the number of measurements in this step. */
   measurements: countSchema,
+  /** For a `query` metric, the number of failed measurements in this step. */
   failed: countSchema,
   /** For a `query` metric, the number of failed measurements in the whole rollout. */
   failedInAll: countSchema,
   /** Since when the metric has had no usable data for the canary, or null if it has data. */
   noDataSince: instantSchema.nullable(),
+  /** Why the metric has no usable data, or null if it has data. */
   noDataWhy: textSchema.nullable(),
+  /** The metric's latest verdict. */
   verdict: verdictSchema,
-  /**
-   * Each version's user requests until stable is updated (`counts`), and the HTTP routes that are counted individually
-   * (`routes`).
-   */
+  /** Each version's user requests by HTTP route, until stable is updated. */
   counts: buildPerVersionSchema(routeCountsSchema).exactOptional(),
+  /** The HTTP routes that `counts` lists individually. */
   routes: z.array(textSchema).max(100).exactOptional(),
   /** The time up to which every canary pod has been scraped. */
   scrapedUntil: instantSchema.exactOptional(),
@@ -310,6 +321,7 @@ export const metricStateSchema = z.object({
   uncounted: buildPerVersionSchema(uncountedErrorsSchema).exactOptional(),
   /** The responses of both versions in each step. Only a preset's error metric records them. */
   responses: z.array(stepResponsesSchema).max(100).optional(),
+  /** The requests that each version served in each step, and the period for which the canary has served no users. */
   traffic: trafficCountsSchema.optional(),
   /**
    * Set for a preset if both versions are far worse than stable was before the rollout. `index` is the stream that
@@ -318,6 +330,7 @@ export const metricStateSchema = z.object({
   degraded: z.object({ since: instantSchema, at: instantSchema, index: indexSchema, ratio: countSchema }).optional(),
   /** The latency of both versions by HTTP route. Only a latency metric records it. */
   latency: latencyProfilesSchema.optional(),
+  /** How far the version under test has warmed up since it last got new pods. */
   warmUp: warmUpSchema.optional(),
   /**
    * The last sample read from each series, keyed by version, selector and series id. Cursors are not saved, so a

@@ -24,10 +24,9 @@ export type ImageDigests = Infer<typeof imageDigestsSchema>;
 
 const versionStatusSchema = z.object({
   uid: textSchema,
-  /**
-   * The desired and the ready number of pods. `ready` comes from the Deployment's status for its current generation.
-   */
+  /** The desired number of pods. */
   replicas: countSchema,
+  /** The number of ready pods, from the Deployment's status for its current generation. */
   ready: countSchema,
   /**
    * The number of ready, non-terminating endpoints in the Service's EndpointSlices. It is null if there is no Service,
@@ -78,6 +77,7 @@ export const observationSchema = z.object({
    * then explains why.
    */
   traffic: trafficSchema.nullable(),
+  /** Why the route's traffic split cannot be interpreted, or null if it can. */
   trafficProblem: textSchema.nullable(),
   /**
    * The field manager that last wrote the rollout's fields in the route, if that was another client. The text is
@@ -92,7 +92,9 @@ export const observationSchema = z.object({
   progress: progressSchema.nullable(),
   /** True if the route's fields are as they were before the rollout. */
   restored: z.boolean(),
+  /** The status of stable's workload, or null if it does not exist. */
   stable: versionStatusSchema.nullable(),
+  /** The status of the canary's workload, or null if it does not exist. */
   canary: versionStatusSchema.nullable(),
 });
 

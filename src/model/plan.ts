@@ -68,11 +68,9 @@ const fieldValueSchema = widenSchemaType<Json>(z.union([textSchema, countSchema,
 const pinnedFieldSchema = z.object({
   /** The JSON Pointer to the pinned field. */
   path: textSchema,
-  /**
-   * The field's value before the rollout (`was`) and its pinned value (`held`). A value of null means that the field is
-   * absent.
-   */
+  /** The field's value before the rollout, or null if the field was absent. */
   was: fieldValueSchema,
+  /** The value that the field is pinned to during the rollout. A value of null means that the field is absent. */
   held: fieldValueSchema,
   /**
    * Lower values that the field was pinned to before the load grew. The autoscaler keeps one of them until the new
@@ -105,6 +103,7 @@ export type PreviewPod = Infer<typeof previewPodSchema>;
  * sends there.
  */
 const previewSchema = z.object({
+  /** The header or cookie that selects the requests. */
   cohort: cohortSchema,
   /**
    * True if the cohort consists of real users, who get the canary for one step. Unset for testers, who get the new
@@ -124,6 +123,7 @@ const previewSchema = z.object({
 });
 
 const existingCanarySchema = z.object({
+  /** The canary Deployment's original replica count. */
   replicas: countSchema,
   /** The original images of the containers that are being released. */
   images: z.array(containerImageSchema).max(100),
@@ -137,15 +137,14 @@ const existingCanarySchema = z.object({
 export type ExistingCanary = Infer<typeof existingCanarySchema>;
 
 const subsetsSchema = z.object({
+  /** The subsets that select only stable's pods. */
   own: z.array(textSchema),
+  /** The subsets that select none of stable's pods. */
   foreign: z.array(textSchema),
   /** The labels that distinguish stable's pods from the other pods of the Service. */
   labels: stringMapSchema,
 });
-/**
- * The names of a Service's subsets that select only stable's pods (`own`) or only other pods (`foreign`). A subset in
- * neither list selects both.
- */
+/** The names of a Service's subsets, by the pods that they select. A subset in neither list selects both kinds. */
 export type ServiceSubsets = Infer<typeof subsetsSchema>;
 
 const revisionStrategySchema = z.object({
@@ -167,19 +166,20 @@ const revisionStrategySchema = z.object({
 export type RevisionStrategy = Infer<typeof revisionStrategySchema>;
 
 const targetFieldsSchema = z.object({
+  /** The id of the rollout. It is also the value of the rollback tokens. */
   rolloutId: z.string().regex(/^[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$/),
   namespace: objectNameSchema,
+  /** The name of stable's workload. */
   deployment: objectNameSchema,
+  /** The name of the canary's workload. */
   canaryDeployment: objectNameSchema,
   /** The name of stable's Service, or null for a workload without one, such as a queue worker. */
   service: objectNameSchema.nullable(),
   /** The name of the canary's Service. It is null if none is needed, as with `route: replicas` or a queue worker. */
   canaryService: objectNameSchema.nullable(),
-  /**
-   * The name of the router adapter, and the user's route objects that it patches. With `route: replicas` there are no
-   * routes.
-   */
+  /** The name of the router adapter. */
   router: textSchema,
+  /** The user's route objects that the router patches. With `route: replicas` there are none. */
   routes: z.array(buildObjectRefSchema(textSchema)).max(100),
   /** The objects that the router creates in the rollout's namespace and deletes afterwards. Unset if there are none. */
   made: z.array(buildObjectRefSchema(textSchema)).max(100).exactOptional(),
@@ -199,6 +199,7 @@ const targetFieldsSchema = z.object({
    * lack. Otherwise the values of the `relabel` labels distinguish the versions.
    */
   arms: textSchema.exactOptional(),
+  /** The new image of each container that is released. */
   images: z.array(containerImageSchema).max(100),
   /**
    * The complete pod template of the new version, as stable will get it. If null, stable keeps its own template and
@@ -273,9 +274,11 @@ const targetSchema = targetFieldsSchema
   .transform((fields) => fields as Target);
 
 const plannedStepSchema = z.object({
-  /** The weight that the user configured (`asked`), and the nearest weight that the router supports (`weight`). */
+  /** The weight that the user configured. */
   asked: basisPointsSchema,
+  /** The nearest weight that the router supports, which is the one that is set. */
   weight: basisPointsSchema,
+  /** How long the weight is held and analysed, excluding waits. */
   intervalMs: durationSchema,
   /** The number of canary pods during this step. */
   canaryReplicas: countSchema,
@@ -292,9 +295,11 @@ export type PlannedStep = Infer<typeof plannedStepSchema>;
 
 const runSchema = z.object({
   id: textSchema,
+  /** The URL of the workflow run's web page. */
   url: textSchema.nullable(),
   commit: textSchema.nullable(),
   repository: textSchema.nullable(),
+  /** The login of the user who started the rollout. */
   actor: textSchema.nullable(),
   /** The only pull request whose comments may send commands to the rollout. */
   pullRequest: countSchema.nullable(),
@@ -307,6 +312,7 @@ const runSchema = z.object({
   clusters: z.array(z.array(textSchema)).exactOptional(),
   /** All Deployments that the commit releases, as `namespace/name`. If unset, this Deployment gets its own report. */
   services: z.array(textSchema).exactOptional(),
+  /** The `environment` input. Unset if the user set none. */
   environment: textSchema.exactOptional(),
   /** True if the run that ends the rollout must record on GitHub which version is then deployed. */
   isRecorded: flagSchema,
@@ -318,12 +324,17 @@ const runSchema = z.object({
 export type RunInfo = Infer<typeof runSchema>;
 
 const timingsSchema = z.object({
+  /** The time limit for the whole rollout, excluding the time that it is paused between jobs. */
   timeoutMs: durationSchema,
+  /** The time limit for pods to become ready. */
   readyMs: durationSchema,
+  /** How long the canary is left to drain if no metric confirms the drain sooner. */
   drainMs: durationSchema,
+  /** How long a metric may lack data before the rollout fails. */
   noDataMs: durationSchema,
   /** The time limit for the router to confirm a new weight. */
   verifyMs: durationSchema,
+  /** How long the data plane may need to apply a route change that the router does not confirm. */
   settleMs: durationSchema,
   /**
    * How long the canary's new route entry must remain before the first weight is set, in case a controller reverts it.
@@ -347,7 +358,12 @@ const timingsSchema = z.object({
 export type Timings = Infer<typeof timingsSchema>;
 
 const ratioSchema = z.number().min(0).max(1);
-const historySchema = z.object({ ms: durationSchema, requestsPerSecond: countSchema, failureRatio: ratioSchema });
+const historySchema = z.object({
+  /** The length of stable's history. */
+  ms: durationSchema,
+  requestsPerSecond: countSchema,
+  failureRatio: ratioSchema,
+});
 export type StableHistory = Infer<typeof historySchema>;
 
 const calibrationSchema = z.object({
@@ -377,21 +393,27 @@ export type Calibration = Infer<typeof calibrationSchema>;
 const oddsSchema = z.number().gt(1).finite();
 const modeSchema = z.enum(['decide', 'dry-run']);
 const analysisSchema = z.object({
-  /**
-   * The likelihood ratios against the canary at which the rollout is rolled back (`rollbackOdds`) or the weight stops
-   * rising (`holdOdds`).
-   */
+  /** The likelihood ratio against the canary at which the rollout is rolled back. */
   rollbackOdds: oddsSchema,
+  /** The likelihood ratio against the canary at which the weight stops rising. */
   holdOdds: oddsSchema,
+  /** The canary needs at least this many failed requests before it can be rolled back. */
   minFailures: countSchema,
+  /** The minimum number of canary requests that a step needs. */
   minRequests: countSchema,
   /**
    * True if a step with too little traffic for `minRequests` may end anyway. The last step then needs that many
    * requests in total. If unset, each step waits for them.
    */
   carriesOver: flagSchema,
+  /**
+   * Before promotion, the evidence must rule out that the canary is this many times worse than stable. If null, no such
+   * evidence is required.
+   */
   requireEvidence: oddsSchema.nullable(),
+  /** The warm-up period. A pod's requests are not analysed for this long after the pod is first seen. */
   ignoreFirstMs: durationSchema,
+  /** With `dry-run`, the metrics are analysed and reported, but never hold or fail the rollout. */
   mode: modeSchema,
   /**
    * Whether pod restarts and failing probes can fail the rollout. Unset in a plan from an earlier version of the
@@ -418,11 +440,16 @@ export type PlannedCheck = Infer<typeof plannedCheckSchema>;
 export type ContainerImage = Infer<typeof containerImageSchema>;
 
 export const planSchema = z.object({
+  /** The objects that the rollout touches. */
   target: targetSchema,
+  /** The workflow run that started the rollout. */
   run: runSchema,
+  /** The features and limits of the router. */
   abilities: capabilitiesSchema,
   steps: z.array(plannedStepSchema).min(1).max(1000),
+  /** The metrics to analyse, with presets expanded. */
   metrics: z.array(metricSpecSchema).max(1000),
+  /** Stable's images before the rollout. */
   fromImages: z.array(containerImageSchema).max(100),
   /** Stable's replica count at the start. Stable never runs fewer pods while a rollback is possible. */
   stableReplicas: countSchema,
@@ -436,9 +463,13 @@ export const planSchema = z.object({
   /** The original state of the routes, which the router restores at the end. Each router defines its own format. */
   original: jsonSchema,
   timings: timingsSchema,
+  /** The settings of the canary analysis. */
   judgement: analysisSchema,
+  /** How the rollout handles pauses, approvals, cancellation and a failed canary. */
   conduct: policySchema,
+  /** The watchdog's settings, or null if no watchdog is configured. */
   watchdog: watchdogSchema.nullable(),
+  /** When stable is updated. With `last-step`, it is updated in place while the canary keeps its last weight. */
   promoteAt: promoteAtSchema,
   /**
    * The metrics that are also scraped directly from the pods by default. Unset if the `scrape` input decides that, or

@@ -19,6 +19,7 @@ export type TrackedPod = Infer<typeof trackedPodSchema>;
 
 const podFailureCountsSchema = z.object({
   pods: z.array(trackedPodSchema).max(1000),
+  /** The number of restarts of the version's pods during the rollout. */
   restarts: countSchema,
   /** How often a pod became unready without a restart, which means that its readiness probe failed. */
   unready: countSchema,
@@ -29,11 +30,13 @@ const podFailureCountsSchema = z.object({
 export type PodFailureCounts = Infer<typeof podFailureCountsSchema>;
 
 export const podsStateSchema = z.object({
-  /** When the pods were last read (`at`), and whether a change since then requires another read (`isDue`). */
+  /** When the pods were last read. */
   at: instantSchema,
+  /** True if a change since the last read requires another one. */
   isDue: z.boolean(),
   stable: podFailureCountsSchema,
   canary: podFailureCountsSchema,
+  /** The evidence that the canary's pods restart or become unready more often than stable's. */
   evidence: evidenceSchema,
 });
 export type PodsState = Infer<typeof podsStateSchema>;

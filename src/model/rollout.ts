@@ -131,6 +131,7 @@ export const RETRY_NEVER: Ms = Number.MAX_SAFE_INTEGER;
 
 const stageSchema = z.object({
   name: z.enum(STAGE_NAMES),
+  /** When the stage began. */
   since: instantSchema,
   /** Whether this stage's write has succeeded yet, and when. */
   write: z.discriminatedUnion('kind', [
@@ -142,19 +143,22 @@ const stageSchema = z.object({
    * decides this, not their timestamps.
    */
   isSeen: z.boolean().default(false),
+  /** How often the stage's write has failed or had to be repeated. */
   attempts: countSchema,
   /** The error message of the stage's last failed attempt. */
   trouble: textSchema.nullable(),
+  /** The reason code of the error in `trouble`, or null if it has none. */
   troubleCode: reasonCodeSchema.nullable(),
   /** The earliest time for the next attempt. */
   retryAt: z.union([instantSchema, z.literal(RETRY_NEVER)]),
   /** When the desired traffic split was verified. A step's interval starts at this time. */
   verifiedAt: instantSchema.nullable(),
-  /**
-   * The part of the step's interval that has elapsed, excluding waits (`heldMs`), and the time up to which it was
-   * counted (`countedUntil`).
-   */
+  /** The part of the step's interval that has elapsed, excluding waits. */
   heldMs: elapsedSchema,
+  /**
+   * The time up to which `heldMs` was counted. In a stage that runs application tasks, it is the time of their last
+   * response.
+   */
   countedUntil: instantSchema,
 });
 export type Stage = Infer<typeof stageSchema>;
@@ -221,12 +225,16 @@ export type Wait = Infer<typeof waitSchema>;
 const stepMetricSchema = z.object({
   name: textSchema,
   verdict: verdictSchema.shape.kind,
-  /** For each version, the failure ratio (0 to 1) or the value of the `query`. */
+  /** The canary's failure ratio (0 to 1), or its value of the `query`. */
   canary: z.number().nullable(),
+  /** Stable's failure ratio (0 to 1), or its value of the `query`. */
   stable: z.number().nullable(),
   unit: textSchema.nullable(),
+  /** Each version's requests in the step, or null for a `query` metric. */
   requests: buildPerVersionSchema(countSchema).nullable(),
+  /** Each version's failed or slow requests in the step, or null for a `query` metric. */
   failures: buildPerVersionSchema(countSchema).nullable(),
+  /** The likelihood ratio against the canary, or null if the metric's test does not compute one. */
   odds: z.number().nullable(),
   explanation: textSchema,
 });
@@ -236,10 +244,12 @@ const stepRecordSchema = z.object({
   weight: basisPointsSchema,
   intervalMs: durationSchema,
   startedAt: instantSchema,
+  /** When the step's weight was verified, or null until then. */
   verifiedAt: instantSchema.nullable(),
   endedAt: instantSchema.nullable(),
   /** How long the weight was held, excluding waits. */
   heldMs: elapsedSchema,
+  /** The verification level that the step's weight reached, or null if it was not verified. */
   verification: verificationLevelSchema.nullable(),
   /** The canary's measured share of the traffic, in basis points. */
   observedShare: z.number().nullable(),
@@ -252,17 +262,17 @@ export type StepRecord = Infer<typeof stepRecordSchema>;
 const trafficStateSchema = z.object({
   /** The desired traffic split. Changing it is how the state machine shifts traffic. */
   wanted: trafficSchema,
-  /** The traffic split that was last verified, and the verification level that it reached (`rung`). */
+  /** The traffic split that was last verified. */
   verified: trafficSchema.nullable(),
+  /** The verification level that the last verified traffic split reached. */
   rung: verificationLevelSchema.nullable(),
   /** When the canary could first receive a user's request, or null if it never could. */
   firstAt: instantSchema.nullable(),
-  /**
-   * During a rollback: when the request that returns traffic to stable was sent, when it succeeded, and how often it
-   * was rejected.
-   */
+  /** When the rollback patch, which returns traffic to stable, was first sent. */
   wayBackSentAt: instantSchema.nullable(),
+  /** When the rollback patch succeeded. With `route: replicas`, it is moved to when the canary's pods were gone. */
   wayBackDoneAt: instantSchema.nullable(),
+  /** How often the rollback patch was rejected. */
   wayBackRefusals: countSchema,
 });
 
@@ -287,17 +297,19 @@ export const rolloutSchema = z.object({
   /** The index of the current or most recent step, or -1 before the first step. */
   step: z.number().int().min(-1),
   traffic: trafficStateSchema,
+  /** The state of each metric's analysis, in the order of the plan's metrics. */
   metrics: z.array(widenSchemaType<MetricState>(metricStateSchema)).max(1000),
+  /** The records of the steps that have started. */
   steps: z.array(stepRecordSchema).max(1000),
+  /** The reasons why the rollout is waiting at the moment. */
   waits: z.array(waitSchema).max(1000),
-  /**
-   * The total time by which suspicious metrics have extended the steps (`suspectedMs`), and the time up to which it was
-   * counted (`suspectedUntil`). The total has a limit.
-   */
+  /** The total time by which suspicious metrics have extended the steps. The total has a limit. */
   suspectedMs: elapsedSchema,
+  /** The time up to which `suspectedMs` was counted. */
   suspectedUntil: instantSchema,
   /** Why the rollout is rolling back, has halted or has ended. It is null while the rollout proceeds normally. */
   reason: reasonSchema.nullable(),
+  /** The result of the last successful poll of the cluster, or null if this job has not polled yet. */
   observation: widenSchemaType<Observation>(observationSchema).nullable(),
   /** When the last poll of the cluster finished, whether or not it succeeded. */
   lookedAt: instantSchema,
@@ -307,6 +319,7 @@ export const rolloutSchema = z.object({
    */
   committedAt: instantSchema.nullable(),
   startedAt: instantSchema,
+  /** When the rollout ended, halted or was left paused. It is null while a job runs the rollout. */
   finishedAt: instantSchema.nullable(),
   warnings: z.array(textSchema).max(1000),
   /** True once the warning about decreasing counters has been added, so that it appears only once. */
@@ -394,15 +407,15 @@ export const rolloutSchema = z.object({
   pods: podsStateSchema.exactOptional(),
   /** The progress of a whole application's tasks. Unset until a task has run. */
   application: applicationProgressSchema.exactOptional(),
-  /** The effects in progress (`open`), which are never saved, and the id for the next effect (`nextEffect`). */
+  /** The effects in progress. The list is always saved empty. */
   open: widenSchemaType<readonly Effect[]>(z.tuple([])),
+  /** The id for the next effect. */
   nextEffect: countSchema,
-  /**
-   * `revision` increases with every change that must be saved before the next forward write. `savedRevision` is the
-   * last one that was saved.
-   */
+  /** A counter that increases with every change that must be saved before the next forward write. */
   revision: countSchema,
+  /** The last `revision` that was saved. */
   savedRevision: countSchema,
+  /** When the last attempt to save the state ended, whether or not it succeeded. */
   savedAt: instantSchema,
 });
 

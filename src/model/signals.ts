@@ -15,6 +15,7 @@ export type PresetFailureCause = (typeof PRESET_FAILURE_CAUSES)[number];
 const countedProbeSchema = z.object({
   /** The HTTP route that the probe shares with user requests, or null if it is unknown. */
   route: textSchema.nullable(),
+  /** The probe's period. */
   everyMs: pollIntervalSchema,
   /** True for a startup probe, which stops once the pod has started. */
   isStartup: z.boolean(),
@@ -22,6 +23,7 @@ const countedProbeSchema = z.object({
 export type CountedProbe = Infer<typeof countedProbeSchema>;
 
 export const signalsSchema = z.object({
+  /** The preset's signals that are turned off. */
   off: z.array(z.enum(SIGNALS)).max(SIGNALS.length),
   /** The label that holds the HTTP status, or null if the series have none. */
   statusLabel: textSchema.nullable(),

@@ -189,6 +189,7 @@ const approvalSchema = z.object({
   approvers: z.array(textSchema).max(1000),
   /** True if the user who started the rollout may also approve it. */
   selfApproval: z.boolean(),
+  /** How long a step waits for its approval before the rollout fails. */
   timeoutMs: durationSchema,
 });
 
@@ -197,6 +198,7 @@ export const policySchema = z.object({
   until: untilSchema.nullable(),
   /** How long the rollout may stay paused, whether during a run or between two runs. */
   holdMs: durationSchema,
+  /** With `keep`, a cancellation before the point of no return pauses the rollout instead of rolling it back. */
   onCancel: z.enum(['rollback', 'keep']),
   /** With `hold`, a failed canary is kept without traffic. If unset, it is deleted. */
   onFailure: z.literal('hold').exactOptional(),
@@ -209,6 +211,7 @@ export const watchdogSchema = z.object({
   /** An image that contains kubectl and a shell, pinned by digest. */
   image: textSchema,
   serviceAccount: objectNameSchema,
+  /** How long the Lease must go unrenewed before the watchdog returns traffic to stable. */
   afterMs: durationSchema,
 });
 /**
@@ -271,11 +274,16 @@ export type ConfiguredMetric = MetricSpec | PresetSpec;
 
 const commonMetricSchema = z.object({
   name: textSchema,
+  /**
+   * The reaction to missing data. `wait` fails the rollout after `no-data-timeout`, `fail` does so after four scrape
+   * intervals, and `ignore` lets the step end.
+   */
   onNoData: z.enum(['wait', 'fail', 'ignore']),
   /** True if the metric is analysed and reported, but can never hold or fail the rollout. */
   dryRun: z.boolean(),
   /** The labels that distinguish copies of the same series when several Prometheus replicas scrape the same pods. */
   replicaLabels: z.array(textSchema).max(100),
+  /** The endpoint from which the metric is read directly. Unset if a metrics provider evaluates it. */
   endpoint: metricEndpointSchema.exactOptional(),
   /**
    * The provider with time buckets that evaluates this metric, in its own query language. Unset for all other metrics.
@@ -308,7 +316,9 @@ const evidenceMetricSchema = commonMetricSchema.extend({
 
 const countedMetricSchema = evidenceMetricSchema.extend({
   kind: z.literal('counted'),
+  /** The selector of the counter for all requests. */
   requests: querySchema,
+  /** The selector of the counter for failed requests. */
   failures: querySchema,
   /** Separate selectors for the canary, if its series have different labels than stable's. */
   canary: z.object({ requests: querySchema, failures: querySchema }).exactOptional(),
@@ -361,6 +371,7 @@ const measuredMetricSchema = commonMetricSchema.extend({
    * measurements fail. If null, this limit is off.
    */
   failedChecks: countSchema.nullable(),
+  /** The time between two measurements. */
   everyMs: pollIntervalSchema,
 });
 

@@ -7,8 +7,11 @@ import { basisPointsSchema, countSchema, durationSchema, flagSchema, type Infer,
 export type { Cohort } from './cohort-text.ts';
 
 export const trafficSchema = z.object({
+  /** The canary's weight. */
   canary: basisPointsSchema,
+  /** The header or cookie that routes requests to the new version at any weight, or null if there is no such rule. */
   cohort: cohortSchema.nullable(),
+  /** The share of requests that is mirrored to the canary. */
   mirror: basisPointsSchema,
   /** True if a cookie keeps each client on its version. */
   sticky: flagSchema,
@@ -81,8 +84,11 @@ export const capabilitiesSchema = z.object({
    * some controllers of this router have that limit, and the route's status names a different one.
    */
   needsReadyStable: stableRequirementSchema.nullable().exactOptional(),
+  /** True if the router can route requests to the canary by a header. */
   header: z.boolean(),
+  /** True if the router can route requests to the canary by a cookie. */
   cookie: z.boolean(),
+  /** True if the router can mirror requests to the canary. */
   mirror: z.boolean(),
 });
 /**
