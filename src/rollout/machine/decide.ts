@@ -1,3 +1,6 @@
+// The rollout's state machine. `applyRolloutEvent` records an event, decides the next state, and opens the effects that
+// this state needs.
+
 import type { Reason } from '../../model/reason.ts';
 import type { Rollout, RolloutEvent } from '../../model/rollout.ts';
 import { describeStableRequirement, findUnmetStableRequirement } from '../../model/serving.ts';
@@ -36,9 +39,6 @@ import {
   rollBackOrHalt,
   startFailover,
 } from './transitions.ts';
-
-// The rollout's state machine. `applyRolloutEvent` records an event, decides the next state, and opens the effects that
-// this state needs.
 
 /**
  * Computes the rollout's next state from one event. The function is pure: it records the event, then derives everything

@@ -124,7 +124,7 @@ interface DelayedPoll {
   readonly queriedAt: Ms;
   readonly now: Ms;
   /** Records the samples in the same way as for any other metrics provider. */
-  readonly fold: (of: SampleLookup) => MetricUpdate;
+  readonly recordSamples: (getSample: SampleLookup) => MetricUpdate;
 }
 
 /** Records one poll of a metric whose provider reports in time buckets. */
@@ -132,7 +132,7 @@ export const recordDelayedSamples = (
   rollout: Rollout,
   before: MetricState,
   provider: TimeBuckets,
-  { getSample, queriedAt, now, fold }: DelayedPoll,
+  { getSample, queriedAt, now, recordSamples }: DelayedPoll,
 ): MetricUpdate => {
   const subjectSample = getSample(getVersionUnderTest(rollout));
   const firstBucketEnd = getFirstBucketEndAtWeight(rollout, provider);
@@ -143,7 +143,7 @@ export const recordDelayedSamples = (
     (subjectSample.at < firstBucketEnd || subjectSample.at <= getLastReportedBucketEnd(rollout, before));
   const { metric, dropped } = isOld
     ? { metric: before, dropped: [] }
-    : fold((version) => dropDataBeforeCanaryStart(rollout, provider, getSample, version));
+    : recordSamples((version) => dropDataBeforeCanaryStart(rollout, provider, getSample, version));
   const getDataEnd = (version: VersionRole): Ms =>
     Math.max(before.toldUntil?.[version] ?? 0, getNewestSampleTime(getSample(version)));
   const toldUntil = { stable: getDataEnd('stable'), canary: getDataEnd('canary') };

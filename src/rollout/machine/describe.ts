@@ -21,8 +21,7 @@ import { isAwaitingApproval } from './waiting.ts';
  * bookkeeping at `debug`.
  */
 export const buildEventLogEntries = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => [
-  // Samples are described from the state right after they were recorded, because a new weight resets the counts.
-  ...describeMetricSamples(before, event, event.kind === 'sampled' ? recordRolloutEvent(before, event) : after),
+  ...describeMetricSamples(before, event),
   ...describeErrorsAndWarnings(before, event, after),
   ...describeNewDataWaits(before, event, after),
   ...describeCommandResult(before, event, after),
@@ -90,10 +89,12 @@ const describeCurrentActivity = (rollout: Rollout, now: Ms): string => {
 
 // --- analysis -----------------------------------------------------------------
 
-const describeMetricSamples = (before: Rollout, event: RolloutEvent, recorded: Rollout): readonly JournalEntry[] => {
+const describeMetricSamples = (before: Rollout, event: RolloutEvent): readonly JournalEntry[] => {
   if (event.kind !== 'sampled') return [];
   const effect = before.open.find(({ id }) => id === event.effect);
   if (effect?.kind !== 'query') return [];
+  // Samples are described from the state right after they were recorded, because a new weight resets the counts.
+  const recorded = recordRolloutEvent(before, event);
   // A verdict may have ended the phase in which the sample was taken, so the lines are grouped under the earlier phase.
   const entries: JournalEntry[] = [];
   for (const name of effect.metrics) {

@@ -94,12 +94,19 @@ const listPointsSinceLastChange = (points: Points, since: Ms): Points => {
  */
 const haveCountersStopped = (series: readonly Series[], since: Ms, neededScrapes: number): boolean => {
   const counters = series.map(({ points }) => ({
-    pace: computeCounterRateBeforeDrain(points, since),
+    ratePerMs: computeCounterRateBeforeDrain(points, since),
     points,
-    rest: listPointsSinceLastChange(points, since),
+    idlePoints: listPointsSinceLastChange(points, since),
   }));
-  const relevantCounters = counters.filter(({ pace, points }) => pace > 0 || (points.at(-1)?.[0] ?? 0) >= since);
-  const quietMs = Math.min(...relevantCounters.map(({ rest }) => (rest.at(-1)?.[0] ?? 0) - (rest[0]?.[0] ?? 0)));
-  const areAllIdle = relevantCounters.length > 0 && relevantCounters.every(({ rest }) => rest.length > neededScrapes);
-  return areAllIdle && Math.max(...relevantCounters.map(({ pace }) => pace)) * quietMs >= MIN_EXPECTED_REQUESTS;
+  const relevantCounters = counters.filter(
+    ({ ratePerMs, points }) => ratePerMs > 0 || (points.at(-1)?.[0] ?? 0) >= since,
+  );
+  const quietMs = Math.min(
+    ...relevantCounters.map(({ idlePoints }) => (idlePoints.at(-1)?.[0] ?? 0) - (idlePoints[0]?.[0] ?? 0)),
+  );
+  const areAllIdle =
+    relevantCounters.length > 0 && relevantCounters.every(({ idlePoints }) => idlePoints.length > neededScrapes);
+  return (
+    areAllIdle && Math.max(...relevantCounters.map(({ ratePerMs }) => ratePerMs)) * quietMs >= MIN_EXPECTED_REQUESTS
+  );
 };

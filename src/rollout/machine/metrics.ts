@@ -52,7 +52,7 @@ export const recordMetricSamples = (
       ...current,
       nextAt: computeNextQueryTime(getQueryIntervalMs(rollout, spec, now), queriedAt, now),
     };
-    const fold = (getSample: SampleLookup): MetricUpdate =>
+    const recordSamples = (getSample: SampleLookup): MetricUpdate =>
       spec.kind === 'measured'
         ? { metric: recordQueryMeasurement(rollout, rescheduledMetric, spec, getSample, now), dropped: [] }
         : updateCounterMetric(rollout, rescheduledMetric, spec, getSample, now);
@@ -61,9 +61,9 @@ export const recordMetricSamples = (
         getSample,
         queriedAt,
         now,
-        fold,
+        recordSamples,
       });
-    const { metric: next, dropped } = fold(getSample);
+    const { metric: next, dropped } = recordSamples(getSample);
     return {
       metric: {
         ...trackUncountedServerErrors(rollout, next, spec, getSample),

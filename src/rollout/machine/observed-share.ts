@@ -65,13 +65,16 @@ const computeShareLowerBound = (rollout: Rollout, state: MetricState): number =>
  * The model of one client that keeps its connection to the canary: its requests per second, and the bounds on the
  * traffic share that it may explain.
  */
-const STICKY_CLIENT = { rps: 2, least: 0.08, most: 0.4 } as const;
+const STICKY_CLIENT = { rps: 2, minShare: 0.08, maxShare: 0.4 } as const;
 
 const computeRequestsPerSecond = ({ share, shareMs }: MetricState): number =>
   (1000 * (share.canary + share.stable)) / Math.max(1, shareMs?.canary ?? 0, shareMs?.stable ?? 0);
 
 const estimateStickyClientShare = (state: MetricState): number =>
-  Math.min(STICKY_CLIENT.most, Math.max(STICKY_CLIENT.least, STICKY_CLIENT.rps / computeRequestsPerSecond(state)));
+  Math.min(
+    STICKY_CLIENT.maxShare,
+    Math.max(STICKY_CLIENT.minShare, STICKY_CLIENT.rps / computeRequestsPerSecond(state)),
+  );
 
 /**
  * Checks the canary's observed traffic share against its weight (verification level V3). A higher share, or no request

@@ -10,7 +10,7 @@ import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
  * How often pods are read during a step. Restart counts are cumulative, so no restart is missed between two polls. Most
  * restarts also show at once as a pod that is not ready.
  */
-const POD_POLL_INTERVAL_MS = { calm: 60_000, troubled: 10_000 } as const;
+const POD_POLL_INTERVAL_MS = { allReady: 60_000, someUnready: 10_000 } as const;
 
 const isPodAnalysisActive = ({ plan, phase, committedAt }: Rollout): boolean =>
   plan.judgement.pods !== undefined && phase !== 'rolling-back' && committedAt === null;
@@ -58,7 +58,7 @@ export const isPodPollDue = (rollout: Rollout, now: Ms): boolean => {
   return (
     pods.isDue ||
     needsFinalPodPoll(rollout) ||
-    now - pods.at >= POD_POLL_INTERVAL_MS[hasUnreadyPod ? 'troubled' : 'calm']
+    now - pods.at >= POD_POLL_INTERVAL_MS[hasUnreadyPod ? 'someUnready' : 'allReady']
   );
 };
 

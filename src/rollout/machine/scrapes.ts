@@ -18,11 +18,9 @@ import { getCurrentPlannedStep, getCurrentStepReplicas } from './phases/progress
 
 /** The usual time from a scrape until the metrics provider returns its data. */
 const INGESTION_DELAY_MS: Ms = 300;
-/**
- * The time between two queries for a scrape that is due. The next constant applies to pods that the provider has not
- * discovered yet.
- */
+/** The time between two queries for a scrape that is due. */
 const SCRAPE_RETRY_MS: Ms = 1_000;
+/** The time between two queries for pods that the provider has not discovered yet. */
 const DISCOVERY_RETRY_MS: Ms = 3_000;
 
 const getScrapeIntervalMs = ({ plan }: Rollout): Ms => Math.max(1_000, plan.timings.minWindowMs / 4);

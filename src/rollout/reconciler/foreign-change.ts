@@ -50,25 +50,25 @@ export const findForeignRouteChange = (
   rollout: Rollout,
   intent: WriteIntent,
   {
-    seen,
-    left: writtenSplits,
+    cache,
+    writtenSplits,
     planned,
   }: {
-    readonly seen: ObjectCache;
-    readonly left: WrittenSplits;
+    readonly cache: ObjectCache;
+    readonly writtenSplits: WrittenSplits;
     readonly planned: Result<readonly WriteRequest[], string>;
   },
 ): string | null => {
   if (writtenSplits === null || !shouldDetectForeignChange(rollout, intent)) return null;
   const { target, original } = rollout.plan;
   const keysToPatchBySplit = writtenSplits.map((traffic) =>
-    listRequestObjectKeys(router.plan(seen, target, traffic, guard, original)),
+    listRequestObjectKeys(router.plan(cache, target, traffic, guard, original)),
   );
   const hasOwnSplit = (key: string): boolean => keysToPatchBySplit.some((keys) => keys !== null && !keys.includes(key));
   const isChanged = planned.ok
-    ? listRequestObjectKeys(planned)?.some((key) => !hasOwnSplit(key) && !isClaimedByAnotherRun(seen, key, guard))
+    ? listRequestObjectKeys(planned)?.some((key) => !hasOwnSplit(key) && !isClaimedByAnotherRun(cache, key, guard))
     : keysToPatchBySplit.every((keys) => keys === null);
   if (isChanged !== true) return null;
-  const current = router.current(seen, target, original);
-  return formatRouteChangedMessage(findWhoChangedRoute(router, seen, target), current.ok ? null : current.problem);
+  const current = router.current(cache, target, original);
+  return formatRouteChangedMessage(findWhoChangedRoute(router, cache, target), current.ok ? null : current.problem);
 };

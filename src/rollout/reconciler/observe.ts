@@ -167,19 +167,20 @@ export const readObjectsIntoCache = async (
   const responses = await Promise.all(uniqueRefs.map((ref) => readObjectOrList(cluster, ref, signal)));
   const objects = new Map<string, KubeObject | null>();
   const lists = new Map<string, readonly KubeObject[]>();
-  for (const { ref, answer } of responses) {
-    if (answer.kind !== 'ok' && answer.kind !== 'missing')
-      return { kind: 'failed', problem: answer, what: describeReadRef(ref) };
-    if (isListRef(ref)) lists.set(toCacheKey(ref), answer.kind === 'ok' ? (answer.value as readonly KubeObject[]) : []);
-    else objects.set(toCacheKey(ref), answer.kind === 'ok' ? (answer.value as KubeObject) : null);
+  for (const { ref, response } of responses) {
+    if (response.kind !== 'ok' && response.kind !== 'missing')
+      return { kind: 'failed', problem: response, what: describeReadRef(ref) };
+    if (isListRef(ref))
+      lists.set(toCacheKey(ref), response.kind === 'ok' ? (response.value as readonly KubeObject[]) : []);
+    else objects.set(toCacheKey(ref), response.kind === 'ok' ? (response.value as KubeObject) : null);
   }
   const missingRoutes = routes.filter((ref) => objects.get(toCacheKey(ref)) === null);
   if (missingRoutes.length === 0) return { kind: 'read', cache: { objects, lists } };
 
-  const response = await cluster.discover(missingRoutes, signal);
-  if (response.kind !== 'ok') return { kind: 'failed', problem: response, what: 'the route APIs' };
+  const discovery = await cluster.discover(missingRoutes, signal);
+  if (discovery.kind !== 'ok') return { kind: 'failed', problem: discovery, what: 'the route APIs' };
   for (const [index, ref] of missingRoutes.entries()) {
-    const versions = response.value[index] ?? [];
+    const versions = discovery.value[index] ?? [];
     if (versions.length > 0 && !versions.includes(ref.apiVersion)) objects.delete(toCacheKey(ref));
   }
   return { kind: 'read', cache: { objects, lists } };
@@ -198,9 +199,9 @@ const readObjectOrList = async (
   cluster: Cluster,
   ref: ReadRef,
   signal: AbortSignal,
-): Promise<{ ref: ReadRef; answer: ReadResponse }> => ({
+): Promise<{ ref: ReadRef; response: ReadResponse }> => ({
   ref,
-  answer: isListRef(ref) ? await cluster.list(ref, signal) : await cluster.read(ref, signal),
+  response: isListRef(ref) ? await cluster.list(ref, signal) : await cluster.read(ref, signal),
 });
 
 /** Merges two object caches. Entries in the newer one replace those in the older one. */

@@ -281,7 +281,7 @@ const writeToCluster = async (
     signal,
     remember: rememberCache,
     isWanted: isWriteStillWanted,
-    left: writtenSplits,
+    writtenSplits,
   });
   if (outcome.kind === 'done') loopState.writtenSplits = recordWrittenTrafficSplit(writtenSplits, effect.intent);
   return outcome;

@@ -83,11 +83,11 @@ const readWatchdogPods = async (
   return { pods, log: log.kind === 'ok' ? log.value : '' };
 };
 
-/** Reports whether the watchdog has read the Lease, so that traffic may shift. `routes` is the cache of a full poll. */
+/** Reports whether the watchdog has read the Lease, so that traffic may shift. `pollCache` must hold a full poll. */
 export const readWatchdogStartupProgress = async (
   context: ReconcileContext,
   plan: Plan,
-  routes: ObjectCache,
+  pollCache: ObjectCache,
   signal: AbortSignal,
 ): Promise<StageProgress> => {
   const { watchdog, cluster } = context;
@@ -97,7 +97,7 @@ export const readWatchdogStartupProgress = async (
   const health = watchdog.health(read.cache, plan.target);
   // A job without the watchdog's inputs cannot start one. `superviseWatchdog` warns about that.
   const cannotStartWatchdog =
-    health.kind !== 'unready' && buildWatchdogDryRunRequests(context, plan, routes).length === 0;
+    health.kind !== 'unready' && buildWatchdogDryRunRequests(context, plan, pollCache).length === 0;
   if (health.kind === 'alive' || cannotStartWatchdog) return { kind: 'done' };
   return watchdog.startup(plan, health, await readWatchdogPods(context, plan, read.cache, signal));
 };

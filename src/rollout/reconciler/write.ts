@@ -149,10 +149,10 @@ const planWriteRequests = (
   rollout: Rollout,
   intent: WriteIntent,
   {
-    seen: cache,
-    left,
+    cache,
+    writtenSplits,
     isWanted,
-  }: { readonly seen: ObjectCache; readonly left: WrittenSplits; readonly isWanted: () => boolean },
+  }: { readonly cache: ObjectCache; readonly writtenSplits: WrittenSplits; readonly isWanted: () => boolean },
 ): Result<readonly WriteRequest[], WriteOutcome> => {
   const foreignObject =
     intent.kind === 'traffic' ? findForeignRouterObject(cache, rollout.plan.target, context.guard) : null;
@@ -161,7 +161,7 @@ const planWriteRequests = (
     return problem(buildRejectedWriteOutcome('object-exists', why, true));
   }
   const planned = buildRequestsForIntent(context, rollout, intent, cache);
-  const changeMessage = findForeignRouteChange(context, rollout, intent, { seen: cache, left, planned });
+  const changeMessage = findForeignRouteChange(context, rollout, intent, { cache, writtenSplits, planned });
   if (changeMessage !== null)
     return problem(isWanted() ? buildRejectedWriteOutcome('route-changed', changeMessage, true) : CANCELLED_OUTCOME);
   if (planned.ok) return planned;
@@ -206,7 +206,7 @@ export const executeWriteIntent = async (
     /**
      * The traffic splits that this run has written. If unset, changes to the route by other clients are not detected.
      */
-    readonly left?: WrittenSplits;
+    readonly writtenSplits?: WrittenSplits;
   },
 ): Promise<WriteOutcome> => {
   const { signal } = options;
@@ -239,8 +239,8 @@ export const executeWriteIntent = async (
     }
 
     const planned = planWriteRequests(context, rollout, intent, {
-      seen: latestCache,
-      left: options.left ?? null,
+      cache: latestCache,
+      writtenSplits: options.writtenSplits ?? null,
       isWanted,
     });
     if (!planned.ok) return planned.problem;
@@ -251,7 +251,7 @@ export const executeWriteIntent = async (
       if (rollbackBlocker !== null) return rollbackBlocker;
     }
 
-    const sendResult = await sendWriteRequests(context, planned.value, { atOnce: isRollback, signal, isWanted });
+    const sendResult = await sendWriteRequests(context, planned.value, { inParallel: isRollback, signal, isWanted });
     if (sendResult.kind === 'cancelled') return CANCELLED_OUTCOME;
     if (sendResult.kind === 'sent')
       return { kind: 'done', notes: listToleratedChangeWarnings(context, rollout, intent, latestCache) };
@@ -335,12 +335,12 @@ const sendWriteRequests = async (
   context: ReconcileContext,
   requests: readonly WriteRequest[],
   {
-    atOnce,
+    inParallel,
     signal,
     isWanted,
-  }: { readonly atOnce: boolean; readonly signal: AbortSignal; readonly isWanted: () => boolean },
+  }: { readonly inParallel: boolean; readonly signal: AbortSignal; readonly isWanted: () => boolean },
 ): Promise<SendResult> => {
-  if (atOnce) {
+  if (inParallel) {
     const results = await Promise.all(requests.map((request) => sendWriteRequest(context, request, signal)));
     return results.find(({ kind }) => kind === 'failed') ?? { kind: 'sent' };
   }

@@ -75,10 +75,15 @@ const isNotableTurn = (trace: WalkTraceEntry): boolean => {
   return isMove || isWait || isWrite || isLogged || event.kind === 'cancel-requested';
 };
 
+const describeFinalCanary = ({ plan }: Rollout, world: SimulatedWorld): string => {
+  if (world.canary !== null) return String(world.canary.replicas);
+  return plan.target.pair === null ? 'gone' : `${world.pair} again`;
+};
+
 const formatFinalState = (rollout: Rollout, world: SimulatedWorld): string =>
   [
     `end: ${rollout.phase}, ${rollout.reason?.code ?? 'no reason'}: ${rollout.reason?.text ?? ''}`,
-    `cluster: weight ${formatWeight(world.weight)}, entry ${world.hasEntry ? 'left' : 'gone'}, canary ${world.canary !== null ? world.canary.replicas : rollout.plan.target.pair === null ? 'gone' : `${world.pair} again`}, Service ${world.hasService ? 'left' : 'gone'}, marks ${world.holder === null ? 'gone' : 'left'}, stable ${world.stableImage}`,
+    `cluster: weight ${formatWeight(world.weight)}, entry ${world.hasEntry ? 'left' : 'gone'}, canary ${describeFinalCanary(rollout, world)}, Service ${world.hasService ? 'left' : 'gone'}, marks ${world.holder === null ? 'gone' : 'left'}, stable ${world.stableImage}`,
     ...rollout.steps.map(
       ({ weight, verdict, heldMs, verification, observedShare }) =>
         `step ${formatWeight(weight)}: ${verdict}, held ${Math.round(heldMs / 1000)} s, ${verification ?? 'not verified'}, share ${observedShare === null ? 'not seen' : formatWeight(observedShare)}`,

@@ -70,8 +70,8 @@ const detectForeignChange = (
     rollout,
     buildTrafficIntent(2_000),
     {
-      seen: cache,
-      left: writtenSplits,
+      cache: cache,
+      writtenSplits,
       planned,
     },
   );
