@@ -50,11 +50,11 @@ spec:
               set -u
               trap 'exit 143' TERM INT
 
-              say() { printf '%s\n' "$*"; }
+              log() { printf '%s\n' "$*"; }
 
-              # Seconds that no clock correction changes. Nobody else's clock is ever looked at.
-              tick() {
-                if { read -r up _ < "$CLOCK"; } 2>/dev/null; then clock=${up%%.*}; else clock=$(date +%s); fi
+              # Reads the monotonic time in seconds, or the wall clock if CLOCK is unreadable. No other machine's clock is used.
+              read_clock() {
+                if { read -r since_boot _ < "$CLOCK"; } 2>/dev/null; then now=${since_boot%%.*}; else now=$(date +%s); fi
               }
 
               printf 'no\n' > "$HOME/sees"
@@ -66,94 +66,97 @@ spec:
                 "users: [{ name: pod, user: { tokenFile: '$ACCOUNT/token' } }]" > "$KUBECONFIG" || exit 1
 
               kube() { kube_in "$NAMESPACE" "$@"; }
-              kube_in() { where=$1; shift; kubectl --namespace "$where" --request-timeout=10s "$@"; }
+              kube_in() { namespace=$1; shift; kubectl --namespace "$namespace" --request-timeout=10s "$@"; }
 
-              # What only a living holder changes. Empty: there is no Lease.
-              look() {
+              # Reads the fields of the Lease that change when a live run renews it. The result is empty if the Lease does not exist.
+              read_lease() {
                 lease=$(kube get leases.v1.coordination.k8s.io "$STORE" --ignore-not-found \
                   -o 'jsonpath={.metadata.uid} {.spec.renewTime} {.spec.holderIdentity}') || return 1
                 holder=${lease#* } holder=${holder#* }
-                if [ -n "$holder" ]; then held=; fi
+                if [ -n "$holder" ]; then last_hold=; fi
               }
 
-              # 0: returned, or closed for good; 1: refused with its mark still on it; 2: no answer.
-              back() {
-                case $2 in */*) home=${2%%/*} ;; *) home=$NAMESPACE ;; esac
-                if said=$(kube_in "$home" patch "$1" "${2#*/}" --type=json --field-manager=canary-rollout-watchdog -p "$4" 2>&1); then
-                  say "Shifted traffic back to stable: $1 $2"
+              # Sends one rollback patch. Returns 0 if it succeeded, or if the object no longer has this rollout's rollback token.
+              # Returns 1 if the patch was rejected while the token may still be there, and 2 if the token could not be read.
+              roll_back_object() {
+                case $2 in */*) object_namespace=${2%%/*} ;; *) object_namespace=$NAMESPACE ;; esac
+                if patch_output=$(kube_in "$object_namespace" patch "$1" "${2#*/}" --type=json --field-manager=canary-rollout-watchdog -p "$4" 2>&1); then
+                  log "Shifted traffic back to stable: $1 $2"
                   return 0
                 fi
-                if ! mark=$(kube_in "$home" get "$1" "${2#*/}" --ignore-not-found -o "jsonpath=$3" 2>&1); then
-                  say "$1 $2: $said; $mark"
-                  case $mark in *'(Forbidden)'*) return 1 ;; *) return 2 ;; esac
+                if ! token=$(kube_in "$object_namespace" get "$1" "${2#*/}" --ignore-not-found -o "jsonpath=$3" 2>&1); then
+                  log "$1 $2: $patch_output; $token"
+                  case $token in *'(Forbidden)'*) return 1 ;; *) return 2 ;; esac
                 fi
-                if [ "$mark" != "$ROLLOUT" ]; then
-                  say "Skipped, rollback is no longer available: $1 $2"
+                if [ "$token" != "$ROLLOUT" ]; then
+                  log "Skipped, rollback is no longer available: $1 $2"
                   return 0
                 fi
-                say "Patch rejected: $1 $2: $said"
+                log "Patch rejected: $1 $2: $patch_output"
                 return 1
               }
 
-              # 0: nothing is left to do.
-              act() {
-                missing=0 refused=0
+              # Sends every rollback patch, and returns 0 if nothing is left to do. From the third round with a rejected patch on,
+              # it also points the canary Service at the stable pods as a last resort.
+              roll_back_traffic() {
+                unreachable=0 rejected=0
                 while [ $# -ge 4 ]; do
-                  back "$1" "$2" "$3" "$4"
-                  case $? in 1) refused=1 ;; 2) missing=1 ;; esac
+                  roll_back_object "$1" "$2" "$3" "$4"
+                  case $? in 1) rejected=1 ;; 2) unreachable=1 ;; esac
                   shift 4
                 done
-                if [ "$refused" -eq 0 ]; then return "$missing"; fi
-                tries=$((tries + 1))
-                if [ "$tries" -lt 3 ] || [ -z "$LAST_NAME" ]; then return 1; fi
-                say "Could not restore the weights. Pointing Service $LAST_NAME at the stable pods"
-                back services "$LAST_NAME" "$LAST_MARK" "$LAST_PATCH"
+                if [ "$rejected" -eq 0 ]; then return "$unreachable"; fi
+                rejections=$((rejections + 1))
+                if [ "$rejections" -lt 3 ] || [ -z "$LAST_NAME" ]; then return 1; fi
+                log "Could not restore the weights. Pointing Service $LAST_NAME at the stable pods"
+                roll_back_object services "$LAST_NAME" "$LAST_MARK" "$LAST_PATCH"
               }
 
-              # Nobody holds the Lease: 0 while the rollout may be left alone.
-              on_purpose() {
+              # Returns 0 while a paused or halted rollout may stay as it is. Call it only if the Lease has no holder.
+              is_within_hold() {
                 case $hold in
                   '') return 1 ;;
                   *[!0-9]*) return 0 ;;
                 esac
-                if [ "$hold" != "$held" ]; then held=$hold since=$clock; fi
-                [ $((clock - since)) -lt "$hold" ]
+                if [ "$hold" != "$last_hold" ]; then last_hold=$hold hold_start=$now; fi
+                [ $((now - hold_start)) -lt "$hold" ]
               }
 
-              judge() {
-                # A Lease that was renewed since the last look needs no second question.
-                if [ "$silent" -eq 0 ] && [ -n "$holder" ]; then return; fi
+              # Returns traffic to stable once the Lease has not been renewed for AFTER seconds. Exits if the rollout has ended.
+              roll_back_if_orphaned() {
+                # If the Lease was renewed since the last poll, the state ConfigMap need not be read.
+                if [ "$unrenewed_seconds" -eq 0 ] && [ -n "$holder" ]; then return; fi
                 state=$(kube get configmaps "$STORE" --ignore-not-found -o 'jsonpath={.metadata.uid} {.data.hold}') || return
                 if [ "${state%% *}" != "$STATE" ]; then
-                  say 'The rollout has ended'
+                  log 'The rollout has ended'
                   exit 0
                 fi
                 hold=${state#* }
-                if [ -z "$holder" ] && on_purpose; then return; fi
-                if [ "$silent" -lt "$AFTER" ] || [ "$acted" = yes ]; then return; fi
-                say "The Lease was last renewed $silent seconds ago. Shifting traffic back to stable"
-                if act "$@"; then acted=yes; elif [ "$tries" -lt 6 ]; then pause=1; fi
+                if [ -z "$holder" ] && is_within_hold; then return; fi
+                if [ "$unrenewed_seconds" -lt "$AFTER" ] || [ "$rolled_back" = yes ]; then return; fi
+                log "The Lease was last renewed $unrenewed_seconds seconds ago. Shifting traffic back to stable"
+                if roll_back_traffic "$@"; then rolled_back=yes; elif [ "$rejections" -lt 6 ]; then pause=1; fi
               }
 
-              known=unknown silent=0 before= acted=no tries=0 held= since=0
+              last_lease=unknown unrenewed_seconds=0 last_poll= rolled_back=no rejections=0 last_hold= hold_start=0
               while :; do
-                tick
+                read_clock
                 pause=$EVERY
-                if look; then
+                if read_lease; then
                   printf 'yes\n' > "$HOME/sees"
-                  if [ "$lease" != "$known" ]; then
-                    known=$lease silent=0 acted=no tries=0
-                  elif [ -n "$before" ]; then
-                    # Only time in which the API server answered counts: without it nobody can renew anything.
-                    passed=$((clock - before))
-                    if [ "$passed" -gt 15 ]; then passed=15; fi
-                    silent=$((silent + passed))
+                  if [ "$lease" != "$last_lease" ]; then
+                    last_lease=$lease unrenewed_seconds=0 rolled_back=no rejections=0
+                  elif [ -n "$last_poll" ]; then
+                    # Time counts only while the API server responds, because no run can renew the Lease during an outage.
+                    elapsed=$((now - last_poll))
+                    if [ "$elapsed" -gt 15 ]; then elapsed=15; fi
+                    unrenewed_seconds=$((unrenewed_seconds + elapsed))
                   fi
-                  before=$clock
-                  judge "$@"
+                  last_poll=$now
+                  roll_back_if_orphaned "$@"
                 else
                   printf 'no\n' > "$HOME/sees"
-                  before=
+                  last_poll=
                 fi
                 sleep "$pause"
               done
