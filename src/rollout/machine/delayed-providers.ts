@@ -1,6 +1,5 @@
 // Handles metrics providers whose data arrives late, in time buckets.
-import type { MetricUpdate } from '../../analysis/counted.ts';
-import { getDelayedProviderEvidenceStart } from '../../analysis/counted.ts';
+import { getDelayedProviderEvidenceStart, type MetricUpdate } from '../../analysis/counted.ts';
 import { getVersionUnderTest, markMetricWithoutData, type SampleLookup } from '../../analysis/metric-state.ts';
 import { findAwaitedMetricsProvider, findDelayedErrorCountProvider } from '../../analysis/providers/planned-buckets.ts';
 import {
@@ -14,6 +13,7 @@ import {
 import type { MetricState, Rollout } from '../../model/rollout.ts';
 import type { Sample, Series } from '../../model/sample.ts';
 import type { MetricSpec } from '../../model/spec.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
 import { formatDuration, formatTime } from '../../util/format.ts';
 import type { Ms, VersionRole } from '../../util/units.ts';
 
@@ -33,7 +33,7 @@ const getFirstBucketEndAtWeight = ({ stage }: Rollout, provider: TimeBuckets): M
 const getRequiredMetricDataEndTime = (rollout: Rollout, provider: TimeBuckets): Ms =>
   Math.max(
     getFirstBucketEndAtWeight(rollout, provider),
-    rollout.stage.name === 'bake' ? getNextBucketBoundary(provider, rollout.stage.countedUntil) : 0,
+    hasStageFlag(rollout.stage, 'holdsStep') ? getNextBucketBoundary(provider, rollout.stage.countedUntil) : 0,
   );
 
 const getLastReportedBucketEnd = (rollout: Rollout, { toldUntil }: MetricState): Ms =>
@@ -62,9 +62,8 @@ export const describeMissingProviderData = (rollout: Rollout, spec: MetricSpec, 
     return null;
   if (isAwaitingDelayedData(rollout, spec, state))
     return `${name}: the metrics provider lags by ${formatDuration(store.delayMs)}, so data for this step is complete at ${formatTime(getProviderDataReadyTime(rollout))}`;
-  return onNoData === 'ignore'
-    ? null
-    : `${name}: the metrics provider has no ${getVersionUnderTest(rollout)} data for the end of this step`;
+  if (onNoData === 'ignore') return null;
+  return `${name}: the metrics provider has no ${getVersionUnderTest(rollout)} data for the end of this step`;
 };
 
 /**
@@ -125,7 +124,7 @@ interface DelayedPoll {
   readonly queriedAt: Ms;
   readonly now: Ms;
   /** Records the samples in the same way as for any other metrics provider. */
-  readonly fold: (of: SampleLookup) => MetricUpdate;
+  readonly recordSamples: (getSample: SampleLookup) => MetricUpdate;
 }
 
 /** Records one poll of a metric whose provider reports in time buckets. */
@@ -133,21 +132,18 @@ export const recordDelayedSamples = (
   rollout: Rollout,
   before: MetricState,
   provider: TimeBuckets,
-  { getSample, queriedAt, now, fold }: DelayedPoll,
+  { getSample, queriedAt, now, recordSamples }: DelayedPoll,
 ): MetricUpdate => {
-  const [subjectSample, firstBucketEnd, completeUntil] = [
-    getSample(getVersionUnderTest(rollout)),
-    getFirstBucketEndAtWeight(rollout, provider),
-    getLastCompleteBucketEnd(provider, queriedAt),
-  ];
-  const clearedNoData = { noDataSince: null, noDataWhy: null };
+  const subjectSample = getSample(getVersionUnderTest(rollout));
+  const firstBucketEnd = getFirstBucketEndAtWeight(rollout, provider);
+  const completeUntil = getLastCompleteBucketEnd(provider, queriedAt);
   // Each time bucket counts as one measurement, even if several polls return it.
   const isOld =
     subjectSample?.kind === 'value' &&
     (subjectSample.at < firstBucketEnd || subjectSample.at <= getLastReportedBucketEnd(rollout, before));
   const { metric, dropped } = isOld
     ? { metric: before, dropped: [] }
-    : fold((version) => dropDataBeforeCanaryStart(rollout, provider, getSample, version));
+    : recordSamples((version) => dropDataBeforeCanaryStart(rollout, provider, getSample, version));
   const getDataEnd = (version: VersionRole): Ms =>
     Math.max(before.toldUntil?.[version] ?? 0, getNewestSampleTime(getSample(version)));
   const toldUntil = { stable: getDataEnd('stable'), canary: getDataEnd('canary') };
@@ -156,18 +152,13 @@ export const recordDelayedSamples = (
   const newestDataAt =
     subjectSample?.kind === 'value' ? subjectSample.at : Math.max(toldUntil.stable, toldUntil.canary);
   const isStale = metric.noDataSince === null && completeUntil - newestDataAt >= getStaleDataThresholdMs(provider);
-  const markMetricStale = (): MetricState =>
-    markMetricWithoutData(
-      rollout,
-      { ...metric, noDataSince: before.noDataSince },
-      `the metrics provider has no data after ${formatTime(newestDataAt)}`,
-      now,
-    );
-  const analysedMetric = isEarly
-    ? { ...metric, ...clearedNoData, sampledAt: now }
-    : isStale
-      ? markMetricStale()
-      : metric;
+  let analysedMetric = metric;
+  if (isEarly) {
+    analysedMetric = { ...metric, noDataSince: null, noDataWhy: null, sampledAt: now };
+  } else if (isStale) {
+    const why = `the metrics provider has no data after ${formatTime(newestDataAt)}`;
+    analysedMetric = markMetricWithoutData(rollout, { ...metric, noDataSince: before.noDataSince }, why, now);
+  }
   return { metric: { ...analysedMetric, toldUntil, nextAt: getNextBucketCompleteTime(provider, queriedAt) }, dropped };
 };
 

@@ -1,26 +1,16 @@
-import { listCopiedResources } from '../../kube/objects/managed.ts';
-import { formatObjectRef } from '../../kube/objects/objects.ts';
-import { describeCheckKind, isJobCheck, type RequestedCheck } from '../../model/checks.ts';
-import { hasMatchCohort } from '../../model/cohort.ts';
-import { describeCohort } from '../../model/cohort-text.ts';
+import { describeCheckKind } from '../../model/checks.ts';
 import type { RolloutCommand } from '../../model/command.ts';
 import type { JournalEntry } from '../../model/journal.ts';
-import { formatLoadRequest } from '../../model/load.ts';
-import type { Plan } from '../../model/plan.ts';
-import type { MetricState, Rollout, RolloutEvent, StageName } from '../../model/rollout.ts';
-import { findReadyStableRequirement } from '../../model/serving.ts';
-import type { VerificationLevel } from '../../model/traffic.ts';
-import { describeCanaryStart } from '../../model/workload-kind.ts';
+import type { MetricState, Rollout, RolloutEvent } from '../../model/rollout.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
 import { formatDuration, formatWeight } from '../../util/format.ts';
-import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
-import { formatAllTrafficPhrase } from './bypass-traffic.ts';
+import type { Ms } from '../../util/units.ts';
+import { describeCheckStatusChange } from './describe-checks.ts';
 import { describeAllMetrics, describeMetricState } from './describe-metrics.ts';
 import { describeNewCanaryStartError } from './describe-pods.ts';
+import { describeStageStart, formatPodCount, isRoutineStage } from './describe-stages.ts';
 import { isDrainConfirmed } from './drain.ts';
-import { isCleanupStage } from './phases/cleaning.ts';
-import { isStableOnOldVersion, isStableUpdatedInPlace } from './phases/in-place.ts';
-import { describeLoadErrorRates, getLoadStageDurationMs } from './phases/load.ts';
-import { isFallbackToCanaryStage } from './phases/promoting.ts';
+import { describeLoadErrorRates } from './phases/load.ts';
 import { recordRolloutEvent } from './record.ts';
 import { findStageDefinition, isTerminalPhase } from './stage.ts';
 import { hasStepPassedWithoutData } from './steps.ts';
@@ -31,13 +21,12 @@ import { isAwaitingApproval } from './waiting.ts';
  * bookkeeping at `debug`.
  */
 export const buildEventLogEntries = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => [
-  // Samples are described from the state right after they were recorded, because a new weight resets the counts.
-  ...describeMetricSamples(before, event, event.kind === 'sampled' ? recordRolloutEvent(before, event) : after),
+  ...describeMetricSamples(before, event),
   ...describeErrorsAndWarnings(before, event, after),
   ...describeNewDataWaits(before, event, after),
-  ...describeCommandsAndChecks(before, event, after, (rollout, text, level) =>
-    createLogEntry(rollout, event.now, text, level),
-  ),
+  ...describeCommandResult(before, event, after),
+  ...describeApprovalRequest(before, event, after),
+  ...describeCheckUpdates(before, event, after),
   ...describePassedStep(before, event, after),
   ...describeStateTransition(before, event, after),
   ...describeEnteredStage(before, event, after),
@@ -78,17 +67,12 @@ const createLogEntry = (
 
 const joinSentences = (...parts: readonly string[]): string => parts.filter((part) => part !== '').join('. ');
 
-const formatPodCount = (count: number): string => `${count} ${count === 1 ? 'pod' : 'pods'}`;
-
 // --- heartbeat ----------------------------------------------------------------
-
-/** The stages in which the metrics describe the current weight. */
-const STAGES_WITH_CURRENT_METRICS: readonly StageName[] = ['bake', 'all-traffic', 'return-some', 'return-all'];
 
 /** Builds the periodic log line with the canary weight, the current activity and the latest metrics. */
 export const buildHeartbeatEntry = (rollout: Rollout, now: Ms): JournalEntry => {
   const weight = `Canary at ${formatWeight(rollout.traffic.wanted.canary)}`;
-  const metrics = STAGES_WITH_CURRENT_METRICS.includes(rollout.stage.name) ? describeAllMetrics(rollout, now) : '';
+  const metrics = hasStageFlag(rollout.stage, 'logsMetricsInHeartbeat') ? describeAllMetrics(rollout, now) : '';
   return createLogEntry(rollout, now, joinSentences(`${weight}, ${describeCurrentActivity(rollout, now)}`, metrics));
 };
 
@@ -97,7 +81,7 @@ const describeCurrentActivity = (rollout: Rollout, now: Ms): string => {
   if (paused !== null) return `paused for ${formatDuration(now - paused.since)}`;
   if (isAwaitingApproval(rollout)) return 'waiting for approval';
   const intervalMs = plan.steps[step]?.intervalMs ?? 0;
-  if (stage.name === 'bake' && stage.heldMs < intervalMs)
+  if (hasStageFlag(stage, 'holdsStep') && stage.heldMs < intervalMs)
     return `${formatDuration(stage.heldMs)} of ${formatDuration(intervalMs)}`;
   if (rollout.waits.length > 0) return 'waiting for more data';
   return `waiting for ${findStageDefinition(rollout)?.waitingFor(rollout, now) ?? 'the analysis'}`;
@@ -105,53 +89,45 @@ const describeCurrentActivity = (rollout: Rollout, now: Ms): string => {
 
 // --- analysis -----------------------------------------------------------------
 
-/** The stages in which the outcome is already decided, so that a suspicious metric is not logged. */
-const STAGES_IGNORING_SUSPICION: readonly StageName[] = ['way-back', 'drain', 'stable-ready'];
-
-const describeMetricSamples = (before: Rollout, event: RolloutEvent, recorded: Rollout): readonly JournalEntry[] => {
+const describeMetricSamples = (before: Rollout, event: RolloutEvent): readonly JournalEntry[] => {
   if (event.kind !== 'sampled') return [];
   const effect = before.open.find(({ id }) => id === event.effect);
   if (effect?.kind !== 'query') return [];
-  // A verdict may have ended the phase in which the sample was taken, so the line is grouped under the earlier phase.
-  return [
-    ...effect.metrics.flatMap((name) => {
-      const state = recorded.metrics.find((metric) => metric.name === name);
-      return state === undefined
-        ? []
-        : [createLogEntry(before, event.now, describeMetricState(recorded, state, event.now), 'debug')];
-    }),
-    ...recorded.metrics.flatMap((state) => describeNewSuspectMetric(before, state, event.now)),
-  ];
+  // Samples are described from the state right after they were recorded, because a new weight resets the counts.
+  const recorded = recordRolloutEvent(before, event);
+  // A verdict may have ended the phase in which the sample was taken, so the lines are grouped under the earlier phase.
+  const entries: JournalEntry[] = [];
+  for (const name of effect.metrics) {
+    const state = recorded.metrics.find((metric) => metric.name === name);
+    if (state === undefined) continue;
+    entries.push(createLogEntry(before, event.now, describeMetricState(recorded, state, event.now), 'debug'));
+  }
+  for (const state of recorded.metrics) {
+    const warning = describeNewSuspectMetric(before, state);
+    if (warning !== null) entries.push(createLogEntry(before, event.now, warning, 'warning'));
+  }
+  return entries;
 };
 
 /**
- * Builds a warning when a metric starts to block the next weight, or when a dry-run metric would first have rolled
- * back.
+ * Returns a warning if a metric has started to block the next weight, or if a dry-run metric would have rolled back for
+ * the first time. Returns null otherwise.
  */
-const describeNewSuspectMetric = (before: Rollout, state: MetricState, now: Ms): readonly JournalEntry[] => {
-  const previousState = before.metrics.find(({ name }) => name === state.name);
-  const { verdict, wouldHave, name } = state;
+const describeNewSuspectMetric = (before: Rollout, { verdict, wouldHave, name }: MetricState): string | null => {
+  const previousState = before.metrics.find((metric) => metric.name === name);
   if (wouldHave !== null && previousState?.wouldHave === null)
-    return [
-      createLogEntry(before, now, `Dry run, would have rolled back. ${name}: ${wouldHave.explanation}`, 'warning'),
-    ];
-  const startsHolding =
-    verdict.kind === 'held' &&
-    previousState?.verdict.kind !== 'held' &&
-    !STAGES_IGNORING_SUSPICION.includes(before.stage.name);
-  return startsHolding
-    ? [createLogEntry(before, now, `Holding the weight. ${name}: ${verdict.explanation}`, 'warning')]
-    : [];
+    return `Dry run, would have rolled back. ${name}: ${wouldHave.explanation}`;
+  const startsHolding = verdict.kind === 'held' && previousState?.verdict.kind !== 'held';
+  if (!startsHolding || hasStageFlag(before.stage, 'hidesSuspectMetrics')) return null;
+  return `Holding the weight. ${name}: ${verdict.explanation}`;
 };
 
 /** Builds a warning when missing metric data starts to delay a step. Other waits appear only in the heartbeat. */
 const describeNewDataWaits = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] =>
-  after.waits.flatMap((wait) =>
-    wait.kind === 'no-data' &&
-    !before.waits.some((previousWait) => previousWait.kind === 'no-data' && previousWait.metric === wait.metric)
-      ? [createLogEntry(after, event.now, `Waiting for metrics (${wait.why})`, 'warning')]
-      : [],
-  );
+  after.waits
+    .filter((wait) => wait.kind === 'no-data')
+    .filter(({ metric }) => !before.waits.some((wait) => wait.kind === 'no-data' && wait.metric === metric))
+    .map(({ why }) => createLogEntry(after, event.now, `Waiting for metrics (${why})`, 'warning'));
 
 const describePassedStep = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
   if (before.stage.name === 'load' && after.stage.name !== 'load' && after.reason === null)
@@ -162,19 +138,8 @@ const describePassedStep = (before: Rollout, event: RolloutEvent, after: Rollout
   const outcome =
     step !== undefined && hasStepPassedWithoutData(after, step) ? 'Step ended without analysis' : 'Step passed';
   // The metrics come from the state before the next step, because a new weight resets the counts.
-  return [
-    createLogEntry(
-      before,
-      event.now,
-      joinSentences(outcome, describeAllMetrics(recordRolloutEvent(before, event), event.now)),
-    ),
-  ];
-};
-
-const describeEndOfSteps = (rollout: Rollout): string => {
-  if (rollout.skipsSteps) return 'Skipping the remaining steps';
-  const count = rollout.steps.filter((step) => hasStepPassedWithoutData(rollout, step)).length;
-  return count === 0 ? 'All steps passed' : `All steps ended, ${count} of ${rollout.steps.length} without analysis`;
+  const metrics = describeAllMetrics(recordRolloutEvent(before, event), event.now);
+  return [createLogEntry(before, event.now, joinSentences(outcome, metrics))];
 };
 
 // --- errors -------------------------------------------------------------------
@@ -193,10 +158,11 @@ const describeErrorsAndWarnings = (before: Rollout, event: RolloutEvent, after: 
   const loadError = after.load?.trouble ?? null;
   // With `route: replicas`, the canary has no pod until the `shift` stage has started one, so load errors are expected
   // then.
-  if (loadError !== null && loadError !== before.load?.trouble && after.stage.name !== 'shift')
+  if (loadError !== null && loadError !== before.load?.trouble && !hasStageFlag(after.stage, 'setsStepWeight'))
     return [createLogEntry(after, event.now, `Could not analyse \`load\`: ${loadError}`, 'warning')];
+  const warnings = after.warnings.slice(before.warnings.length);
   const podError = describeNewCanaryStartError(before, event, after);
-  const warnings = [...(podError === null ? [] : [podError]), ...after.warnings.slice(before.warnings.length)];
+  if (podError !== null) warnings.unshift(podError);
   return warnings.map((text) => createLogEntry(after, event.now, text, 'warning'));
 };
 
@@ -208,7 +174,7 @@ const isLastResortWrite = ({ open }: Rollout, id: number): boolean =>
  * otherwise null.
  */
 const findPrescaleReplicas = ({ stage, open }: Rollout, id: number): number | null => {
-  const effect = stage.name === 'bake' ? open.find((candidate) => candidate.id === id) : undefined;
+  const effect = hasStageFlag(stage, 'holdsStep') ? open.find((candidate) => candidate.id === id) : undefined;
   const isScaling = effect?.kind === 'write' && !effect.superseded && effect.intent.kind === 'workload';
   return isScaling && effect.intent.stage.kind === 'canary' ? effect.intent.stage.replicas : null;
 };
@@ -224,45 +190,31 @@ const describeStateTransition = (before: Rollout, event: RolloutEvent, after: Ro
     after.stage.write.kind === 'none'
   )
     return [createLogEntry(after, event.now, 'The last change is no longer in effect. Applying it again', 'warning')];
-  if (event.kind === 'cancel-requested' && isSameStage && after.phase === 'promoting')
-    return [
-      createLogEntry(
-        after,
-        event.now,
-        'Ignoring the cancellation, because finishing this stage is the safest option',
-        'warning',
-      ),
-    ];
-  if (event.kind === 'written' && event.outcome.kind === 'done' && isLastResortWrite(before, event.effect)) {
-    const text = `Could not restore the weights. Service ${after.plan.target.canaryService} now selects the stable pods instead`;
+  if (event.kind === 'cancel-requested' && isSameStage && after.phase === 'promoting') {
+    const text = 'Ignoring the cancellation, because finishing this stage is the safest option';
     return [createLogEntry(after, event.now, text, 'warning')];
   }
-  const prescaleReplicas =
-    event.kind === 'written' && event.outcome.kind === 'done' ? findPrescaleReplicas(before, event.effect) : null;
-  if (prescaleReplicas !== null)
-    return [
-      createLogEntry(
-        before,
-        event.now,
-        `Scaling the canary to ${formatPodCount(prescaleReplicas)} ahead of the next weight`,
-      ),
-    ];
+  if (event.kind === 'written' && event.outcome.kind === 'done') {
+    if (isLastResortWrite(before, event.effect)) {
+      const text = `Could not restore the weights. Service ${after.plan.target.canaryService} now selects the stable pods instead`;
+      return [createLogEntry(after, event.now, text, 'warning')];
+    }
+    const prescaleReplicas = findPrescaleReplicas(before, event.effect);
+    if (prescaleReplicas !== null) {
+      const text = `Scaling the canary to ${formatPodCount(prescaleReplicas)} ahead of the next weight`;
+      return [createLogEntry(before, event.now, text)];
+    }
+  }
   if (before.phase !== 'rolling-back' && after.phase === 'rolling-back') {
     return [createLogEntry(after, event.now, `Rolling back. ${after.reason?.text ?? ''}`, 'error')];
   }
-  if (!isFallbackToCanaryStage(before.stage.name) && after.stage.name === 'keep-canary') {
-    return [
-      createLogEntry(
-        after,
-        event.now,
-        `Promotion stopped. ${after.reason?.text ?? ''}. ${
-          after.traffic.wanted.canary === before.traffic.wanted.canary
-            ? 'Traffic is unchanged'
-            : 'Shifting traffic to the canary, which passed the analysis'
-        }`,
-        'error',
-      ),
-    ];
+  if (!hasStageFlag(before.stage, 'isFallbackToCanary') && after.stage.name === 'keep-canary') {
+    const isWeightUnchanged = after.traffic.wanted.canary === before.traffic.wanted.canary;
+    const trafficText = isWeightUnchanged
+      ? 'Traffic is unchanged'
+      : 'Shifting traffic to the canary, which passed the analysis';
+    const text = `Promotion stopped. ${after.reason?.text ?? ''}. ${trafficText}`;
+    return [createLogEntry(after, event.now, text, 'error')];
   }
   return [];
 };
@@ -277,29 +229,20 @@ const describeEnteredStage = (before: Rollout, event: RolloutEvent, after: Rollo
     lines.push(createLogEntry(before, event.now, wasDrainConfirmed ? 'Canary drained' : 'Drain period ended'));
   }
   const text = isSameStage && event.kind !== 'started' ? null : describeStageStart(after);
-  return text === null || isTerminalPhase(after.phase)
-    ? lines
-    : [...lines, createLogEntry(after, event.now, text, isRoutineStage(after) ? 'debug' : 'info')];
+  if (text !== null && !isTerminalPhase(after.phase))
+    lines.push(createLogEntry(after, event.now, text, isRoutineStage(after) ? 'debug' : 'info'));
+  return lines;
 };
-
-/**
- * The stages that are logged only at `debug` level, because they are bookkeeping or their result is logged a moment
- * later. If one is slow, it appears in the heartbeat.
- */
-const ROUTINE_STAGES: readonly StageName[] = ['claim', 'canary-service', 'settle', 'remove-service', 'unclaim'];
-
-const isRoutineStage = (rollout: Rollout): boolean =>
-  ROUTINE_STAGES.includes(rollout.stage.name) || (rollout.stage.name === 'scale' && !needsCanaryScaleUp(rollout));
-
-const needsCanaryScaleUp = ({ plan, step, observation }: Rollout): boolean =>
-  (observation?.canary?.replicas ?? 0) < (plan.steps[step]?.canaryReplicas ?? 0);
 
 /** True if this transition ended the drain. That includes skipping the stage because the canary was already drained. */
 const hasDrainEnded = (before: Rollout, after: Rollout): boolean => {
   if (before.stage.name === 'drain') return after.stage.name !== 'drain';
-  const isReturned = before.stage.name === 'way-back' || before.stage.name === 'return-all';
+  const isReturned = hasStageFlag(before.stage, 'precedesDrain');
   return (
-    isReturned && after.traffic.firstAt !== null && after.stage.name !== 'drain' && isCleanupStage(after.stage.name)
+    isReturned &&
+    after.traffic.firstAt !== null &&
+    after.stage.name !== 'drain' &&
+    hasStageFlag(after.stage, 'isCleanup')
   );
 };
 
@@ -324,34 +267,20 @@ const describePausedRollout = ({ plan, traffic, reason, paused }: Rollout, now: 
   return `Paused with the canary at ${formatWeight(traffic.wanted.canary)}. ${reason?.text ?? ''}. No analysis runs until a job resumes it, and \`hold\` expires in ${formatDuration(remainingMs)}`;
 };
 
-type EntryFactory = (rollout: Rollout, text: string, level?: JournalEntry['level']) => JournalEntry;
+// --- commands and approvals ---------------------------------------------------
 
-/** Builds the log lines for commands, approvals and checks. */
-const describeCommandsAndChecks = (
-  before: Rollout,
-  event: RolloutEvent,
-  after: Rollout,
-  createEntry: EntryFactory,
-): readonly JournalEntry[] => [
-  ...(event.kind === 'commanded' ? describeCommandResult(before, event.command, after, createEntry) : []),
-  ...describeApprovalRequest(before, after, createEntry),
-  ...describeCheckUpdates(before, after, createEntry),
-];
-
-const describeCommandResult = (
-  before: Rollout,
-  command: RolloutCommand,
-  after: Rollout,
-  createEntry: EntryFactory,
-): readonly JournalEntry[] => {
+const describeCommandResult = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
+  if (event.kind !== 'commanded') return [];
   const recordedCommand = after.asked.at(-1);
   if (after.asked.length === before.asked.length || recordedCommand === undefined) return [];
+  const { command, now } = event;
   const sender = command.by ?? 'a cluster user';
-  if (recordedCommand.refused !== null)
-    return [createEntry(before, `Rejected \`${command.name}\` from ${sender}: ${recordedCommand.refused}`, 'warning')];
-  return [
-    createEntry(before, `Received \`${command.name}\` from ${sender}${describeCommandEffect(before, command, after)}`),
-  ];
+  if (recordedCommand.refused !== null) {
+    const text = `Rejected \`${command.name}\` from ${sender}: ${recordedCommand.refused}`;
+    return [createLogEntry(before, now, text, 'warning')];
+  }
+  const text = `Received \`${command.name}\` from ${sender}${describeCommandEffect(before, command, after)}`;
+  return [createLogEntry(before, now, text)];
 };
 
 const describeCommandEffect = (before: Rollout, { name }: RolloutCommand, after: Rollout): string => {
@@ -368,21 +297,13 @@ const describeCommandEffect = (before: Rollout, { name }: RolloutCommand, after:
   }
 };
 
-const describeApprovalRequest = (
-  before: Rollout,
-  after: Rollout,
-  createEntry: EntryFactory,
-): readonly JournalEntry[] => {
+const describeApprovalRequest = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
   if (!isAwaitingApproval(after) || isAwaitingApproval(before)) return [];
   const { approvers, timeoutMs } = after.plan.conduct.approval;
   const approversText = approvers.length === 0 ? 'any user who can send commands' : approvers.join(', ');
   const comment = after.plan.run.pullRequest === null ? '' : ' or comment `/canary resume`';
-  return [
-    createEntry(
-      after,
-      `Waiting for approval by ${approversText}, for up to ${formatDuration(timeoutMs)}. The analysis continues. To approve, run a job with \`command: resume\`${comment}`,
-    ),
-  ];
+  const text = `Waiting for approval by ${approversText}, for up to ${formatDuration(timeoutMs)}. The analysis continues. To approve, run a job with \`command: resume\`${comment}`;
+  return [createLogEntry(after, event.now, text)];
 };
 
 // --- workflows and Jobs -------------------------------------------------------
@@ -391,156 +312,14 @@ const describeApprovalRequest = (
  * Builds the log lines for status changes of workflow and Job checks. A failure is logged by the rollback that it
  * causes.
  */
-const describeCheckUpdates = (before: Rollout, after: Rollout, createEntry: EntryFactory): readonly JournalEntry[] =>
-  before.workflows === after.workflows
-    ? []
-    : (after.workflows ?? []).flatMap((check, index) => {
-        const update = describeCheckStatusChange(before.workflows?.[index], check);
-        return update === null
-          ? []
-          : [createEntry(after, `The ${describeCheckKind(check)} ${check.file} ${update.text}`, update.level)];
-      });
-
-type CheckUpdate = Pick<JournalEntry, 'text'> & Partial<Pick<JournalEntry, 'level'>>;
-
-const describeCheckStatusChange = (previous: RequestedCheck | undefined, check: RequestedCheck): CheckUpdate | null => {
-  if (previous === undefined) return { text: 'is starting' };
-  if (check.endedAt !== null && previous.endedAt === null) return describeCheckEnd(check);
-  if (check.endedAt !== null) return null;
-  const [runUrl, why] = [check.run?.url ?? null, check.why];
-  if (runUrl !== null && previous.run === null)
-    return { text: `is running: ${runUrl}${why === null ? '' : ` (${why})`}` };
-  if (isJobCheck(check) && check.state === 'started' && previous.state === 'asked') return { text: 'is running' };
-  if (why === null || why === previous.why) return null;
-  if (check.rateLimitedMs !== previous.rateLimitedMs)
-    return {
-      text: `is delayed: ${why}. The rollout waits, and this time does not count towards \`within\``,
-      level: 'warning',
-    };
-  if (isJobCheck(check) && check.state === 'asked') return { text: `has not started yet: ${why}`, level: 'warning' };
-  if (runUrl === null && !isJobCheck(check)) return { text: `has no run yet: ${why}`, level: 'warning' };
-  return check.state === 'unheard'
-    ? { text: `has an unknown status: ${why}`, level: 'warning' }
-    : { text: `is in progress: ${why}` };
+const describeCheckUpdates = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
+  if (before.workflows === after.workflows) return [];
+  const entries: JournalEntry[] = [];
+  for (const [index, check] of (after.workflows ?? []).entries()) {
+    const update = describeCheckStatusChange(before.workflows?.[index], check);
+    if (update === null) continue;
+    const text = `The ${describeCheckKind(check)} ${check.file} ${update.text}`;
+    entries.push(createLogEntry(after, event.now, text, update.level));
+  }
+  return entries;
 };
-
-const describeCheckEnd = ({ state, why, askedAt, endedAt }: RequestedCheck): CheckUpdate | null => {
-  if (state === 'passed') return { text: `passed after ${formatDuration((endedAt ?? askedAt) - askedAt)}` };
-  if (state !== 'dropped') return null;
-  return why === null
-    ? { text: 'was cancelled because its result is no longer needed' }
-    : { text: `could not be cancelled: ${why}`, level: 'warning' };
-};
-
-const VERIFICATION_LEVEL_TEXT: Readonly<Record<VerificationLevel, string>> = {
-  V0: 'written to the route',
-  V1: 'accepted by the router',
-  V2: 'programmed in the data plane',
-  V3: 'confirmed by metrics',
-  V4: 'confirmed by metrics',
-};
-
-const STAGE_TEXT: Readonly<Partial<Record<StageName, (rollout: Rollout) => string>>> = {
-  'yield-traffic': () =>
-    'The chart has the route or the autoscaler, so all traffic returns to stable before Helm runs. Users get the old version until its pods are replaced',
-  claim: ({ plan }) => `Annotating the objects of ${plan.target.namespace}/${plan.target.deployment} for this rollout`,
-  'canary-service': ({ plan }) => `Creating Service ${plan.target.canaryService}`,
-  pin: ({ plan }) => `Pinning traffic to ${plan.target.succeeds?.stable}`,
-  withdraw: ({ plan }) => `Redeploying the old version to replace ${plan.target.canaryDeployment}`,
-  preview: () => 'Starting a preview pod with the new version',
-  'preview-ready': () => 'Waiting for the preview pod',
-  canary: ({ plan }) => describeCanaryStart(plan.target),
-  smoke: ({ plan }) => `Running HTTP checks against the canary: ${plan.smoke?.map(({ path }) => path).join(', ')}`,
-  load: ({ plan }) =>
-    `Analysing the canary under load for ${formatDuration(getLoadStageDurationMs(plan))} before it gets traffic: ${plan.load?.requests.map(formatLoadRequest).join(', ')}`,
-  watchdog: ({ plan }) =>
-    `Starting the watchdog. It shifts traffic back to stable if this run stops responding for ${formatDuration(plan.watchdog?.afterMs ?? 0)}`,
-  'hold-autoscaler': ({ plan }) =>
-    usesKedaScaledObject(plan)
-      ? `Pausing ${describeAutoscaler(plan)}`
-      : `Holding ${describeAutoscaler(plan)} at ${formatPodCount(plan.stableReplicas)} or more`,
-  companions: ({ plan }) => `Copying ${formatCopiedResources(listCopiedResources(plan.target, false))} for the canary`,
-  'scraped-services': ({ plan }) =>
-    `Copying ${formatCopiedResources(listCopiedResources(plan.target, true))} so that the canary is scraped`,
-  'read-stable': ({ plan }) => `Checking which version Deployment ${plan.target.deployment} runs`,
-  'await-stable': ({ plan }) => `Waiting for Deployment ${plan.target.deployment} to run the analysed version`,
-  'route-entry': () => 'Canary is ready. Adding it to the route with weight 0',
-  'open-preview': ({ plan: { target } }) =>
-    target.preview === undefined ? '' : `Routing requests with ${describeCohort(target.preview.cohort)} to the preview`,
-  settle: ({ plan }) =>
-    `Waiting ${formatDuration(plan.timings.standMs)} to check that the route change is not reverted`,
-  scale: (rollout) => {
-    const pods = formatPodCount(rollout.plan.steps[rollout.step]?.canaryReplicas ?? 0);
-    return needsCanaryScaleUp(rollout) ? `Scaling the canary to ${pods}` : `Checking that the canary has ${pods} ready`;
-  },
-  'end-cohort': () => 'The `match` step is over. Removing its rule from the route',
-  shift: ({ traffic, plan }) =>
-    hasMatchCohort(plan.target) && traffic.wanted.cohort !== null
-      ? `Routing requests with ${describeCohort(traffic.wanted.cohort)} to the canary`
-      : traffic.wanted.mirror > 0
-        ? `Mirroring ${formatWeight(traffic.wanted.mirror)} of requests to the canary`
-        : (describeSelectorSwitch(plan, traffic.wanted.canary) ??
-          `Setting canary weight to ${formatWeight(traffic.wanted.canary)}`),
-  bake: ({ traffic, plan, step, skipsSteps }) =>
-    `Canary weight is ${formatWeight(traffic.wanted.canary)} (${traffic.rung === null ? 'not verified' : VERIFICATION_LEVEL_TEXT[traffic.rung]}). ${skipsSteps ? 'Analysing the canary once before skipping the remaining steps' : `Holding for ${formatDuration(plan.steps[step]?.intervalMs ?? 0)}`}`,
-  capacity: (rollout) => `${describeEndOfSteps(rollout)}. Checking that the canary has enough pods for all traffic`,
-  'all-traffic': (rollout) => `Shifting ${formatAllTrafficPhrase(rollout)} to the canary`,
-  commit: () => 'Promoting. Automatic rollback is no longer available',
-  'update-stable': ({ plan, traffic }) =>
-    `Updating stable Deployment ${plan.target.deployment}${isStableUpdatedInPlace(plan) ? ` in place, with the canary at ${formatWeight(traffic.wanted.canary)}` : ''}`,
-  'stable-ready': () => 'Waiting for stable to roll out',
-  'without-canary': () => 'The canary has no ready pods. Shifting all traffic back to stable',
-  'without-stable': ({ plan }) =>
-    findReadyStableRequirement(plan) === null
-      ? 'Stable has no ready pods. Shifting all traffic to the canary'
-      : 'Stable has no ready pods. Setting canary weight to 100%, which takes effect once a stable pod is ready',
-  'revert-stable': ({ observation, plan }) =>
-    observation?.stable?.isReleased === true
-      ? `Reverting Deployment ${plan.target.deployment} to the old version`
-      : `Waiting for Deployment ${plan.target.deployment} to be ready`,
-  'return-some': ({ undoes, plan, traffic, observation }) =>
-    isStableUpdatedInPlace(plan) && !undoes
-      ? `Stable is updated. Analysing it at ${formatWeight(ALL_TRAFFIC - traffic.wanted.canary)} of traffic`
-      : `Stable is ready${undoes && isStableOnOldVersion(plan, observation?.stable) ? ' and runs the old version' : ''}. Shifting ${formatWeight(ALL_TRAFFIC - traffic.wanted.canary)} of traffic back to it`,
-  'return-all': () => 'Shifting all traffic back to stable',
-  'keep-canary': ({ traffic }) =>
-    traffic.wanted.canary === ALL_TRAFFIC
-      ? 'Shifting all traffic to the canary'
-      : `Setting canary weight to ${formatWeight(traffic.wanted.canary)}, the most that its pods can serve`,
-  'keep-capacity': () => 'Scaling the canary for all traffic',
-  'way-back': ({ plan, traffic }) =>
-    plan.abilities.unit === 'pods' && traffic.firstAt !== null
-      ? 'Shifting all traffic back to stable. Scaling the canary to 0 and waiting for its pods to terminate'
-      : 'Shifting all traffic back to stable',
-  drain: () => 'Draining the canary',
-  'restore-route': () => 'Restoring the original route',
-  'hold-canary': ({ plan }) =>
-    `Keeping Deployment ${plan.target.canaryDeployment} for ${formatDuration(plan.conduct.holdMs)}, without traffic`,
-  'remove-canary': ({ plan }) => `Deleting Deployment ${plan.target.canaryDeployment}`,
-  'give-back': ({ plan }) => `Restoring Deployment ${plan.target.canaryDeployment}`,
-  'remove-service': ({ plan }) => `Deleting Service ${plan.target.canaryService}`,
-  'remove-companions': ({ plan }) => `Deleting the canary's copies of ${formatCopiedResources(plan.target.companions)}`,
-  'release-autoscaler': ({ plan }) =>
-    usesKedaScaledObject(plan)
-      ? `Resuming ${describeAutoscaler(plan)}`
-      : `Restoring the replica limits of ${describeAutoscaler(plan)}`,
-  unclaim: () => "Removing this rollout's annotations",
-};
-
-const describeSelectorSwitch = ({ target: { selectors, service } }: Plan, weight: number): string | null => {
-  if (selectors === undefined) return null;
-  return weight === 0
-    ? `Service ${service} still selects stable. The canary has no users yet`
-    : `Switching the selector of Service ${service} to the canary. Open connections stay on stable`;
-};
-
-const usesKedaScaledObject = ({ target }: Plan): boolean => target.autoscaler?.ref.kind === 'ScaledObject';
-
-const describeAutoscaler = ({ target }: Plan): string =>
-  target.autoscaler === null ? 'the autoscaler' : formatObjectRef(target.autoscaler.ref);
-
-const formatCopiedResources = (companions: Plan['target']['companions']): string =>
-  companions.map(({ ref }) => formatObjectRef(ref)).join(', ');
-
-/** Returns the log line for the start of the current stage, or null if the stage has none. */
-const describeStageStart = (rollout: Rollout): string | null => STAGE_TEXT[rollout.stage.name]?.(rollout) ?? null;

@@ -3,13 +3,14 @@ import { PODS_METRIC_NAME } from '../../model/pod-health.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { Observation, Rollout } from '../../model/rollout.ts';
 import { isStableUpdatedUnderTraffic } from '../../model/serving.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
 import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 
 /**
  * How often pods are read during a step. Restart counts are cumulative, so no restart is missed between two polls. Most
  * restarts also show at once as a pod that is not ready.
  */
-const POD_POLL_INTERVAL_MS = { calm: 60_000, troubled: 10_000 } as const;
+const POD_POLL_INTERVAL_MS = { allReady: 60_000, someUnready: 10_000 } as const;
 
 const isPodAnalysisActive = ({ plan, phase, committedAt }: Rollout): boolean =>
   plan.judgement.pods !== undefined && phase !== 'rolling-back' && committedAt === null;
@@ -21,10 +22,10 @@ export const withPodPollDue = (rollout: Rollout): Rollout =>
 export const recordObservedPods = (rollout: Rollout, { health, ...observation }: Observation): Rollout => {
   const updatedRollout = { ...rollout, observation };
   if (!isPodAnalysisActive(rollout)) return updatedRollout;
-  if (health === undefined)
-    return observation.canary?.ready === rollout.observation?.canary?.ready
-      ? updatedRollout
-      : withPodPollDue(updatedRollout);
+  if (health === undefined) {
+    const hasReadyCountChanged = observation.canary?.ready !== rollout.observation?.canary?.ready;
+    return hasReadyCountChanged ? withPodPollDue(updatedRollout) : updatedRollout;
+  }
   const share = rollout.traffic.wanted.canary / ALL_TRAFFIC;
   return {
     ...updatedRollout,
@@ -38,7 +39,12 @@ export const recordObservedPods = (rollout: Rollout, { health, ...observation }:
  */
 export const needsFinalPodPoll = (rollout: Rollout): boolean => {
   const { pods, plan, step, stage } = rollout;
-  if (pods === undefined || stage.name !== 'bake' || stage.trouble !== null || !isPodAnalysisActive(rollout))
+  if (
+    pods === undefined ||
+    !hasStageFlag(stage, 'holdsStep') ||
+    stage.trouble !== null ||
+    !isPodAnalysisActive(rollout)
+  )
     return false;
   const isLastStepOver = step === plan.steps.length - 1 && stage.heldMs >= (plan.steps[step]?.intervalMs ?? 0);
   return isLastStepOver && pods.at < stage.countedUntil && isStableUpdatedUnderTraffic(plan);
@@ -47,12 +53,12 @@ export const needsFinalPodPoll = (rollout: Rollout): boolean => {
 /** True if the next poll during a step must also read the pods. */
 export const isPodPollDue = (rollout: Rollout, now: Ms): boolean => {
   const { pods, stage } = rollout;
-  if (pods === undefined || stage.name !== 'bake' || !isPodAnalysisActive(rollout)) return false;
+  if (pods === undefined || !hasStageFlag(stage, 'holdsStep') || !isPodAnalysisActive(rollout)) return false;
   const hasUnreadyPod = pods.canary.pods.some(({ isReady }) => !isReady);
   return (
     pods.isDue ||
     needsFinalPodPoll(rollout) ||
-    now - pods.at >= POD_POLL_INTERVAL_MS[hasUnreadyPod ? 'troubled' : 'calm']
+    now - pods.at >= POD_POLL_INTERVAL_MS[hasUnreadyPod ? 'someUnready' : 'allReady']
   );
 };
 

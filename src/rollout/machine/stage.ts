@@ -7,6 +7,7 @@ import {
 } from '../../analysis/metric-state.ts';
 import { isCountingCohortTraffic } from '../../model/cohort.ts';
 import type { Effect, Phase, Rollout, Stage, StageName, StepRecord, TerminalPhase } from '../../model/rollout.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
 import type { Ms } from '../../util/units.ts';
 import { shouldReadDrainCounters } from './drain-counters.ts';
 import { preparingStages } from './phases/preparing.ts';
@@ -34,17 +35,6 @@ export const isTerminalPhase = (phase: Phase): phase is TerminalPhase => STAGES_
 export const findStageDefinition = (rollout: Rollout): StageDefinition | null =>
   STAGES_BY_PHASE[rollout.phase].find(({ name }) => name === rollout.stage.name) ?? null;
 
-/** The stages that set a new weight. The counts from the previous weight do not carry over to them. */
-const STAGES_WITH_NEW_WEIGHT: readonly StageName[] = [
-  'end-cohort',
-  'shift',
-  'yield-traffic',
-  'return-some',
-  'return-all',
-  'keep-canary',
-  'way-back',
-];
-
 export const createStageState = (name: StageName, now: Ms, verifiedAt: Ms | null = null): Stage => ({
   name,
   since: now,
@@ -59,6 +49,9 @@ export const createStageState = (name: StageName, now: Ms, verifiedAt: Ms | null
   countedUntil: now,
 });
 
+/** Returns when the stage's write succeeded, or when the stage began if it has not written anything. */
+export const getStageChangeTime = ({ write, since }: Stage): Ms => (write.kind === 'done' ? write.at : since);
+
 /**
  * Marks an open write as superseded, because a write that was sent cannot be cancelled. Its response is then not
  * mistaken for that of the next stage's write, which waits for it.
@@ -72,15 +65,15 @@ export const markWriteSuperseded = (effect: Effect): Effect =>
  */
 export const enterStage = (rollout: Rollout, definition: StageDefinition, now: Ms): Rollout => {
   const desiredTraffic = definition.desiredTraffic(rollout) ?? rollout.traffic.wanted;
-  const keepsVerified = ['drain', 'smoke', 'bake'].includes(definition.name);
-  const runningRecord =
-    definition.name === 'shift' || definition.name === 'bake' ? findRunningStepRecord(rollout) : null;
+  const keepsVerified = hasStageFlag(definition, 'keepsVerifiedWeight');
+  const isStepStage = hasStageFlag(definition, 'setsStepWeight') || hasStageFlag(definition, 'holdsStep');
+  const runningRecord = isStepStage ? findRunningStepRecord(rollout) : null;
   const stage = createStageState(definition.name, now, keepsVerified ? (rollout.stage.verifiedAt ?? now) : null);
-  const resetsMetrics = STAGES_WITH_NEW_WEIGHT.includes(definition.name) && runningRecord === null;
+  const resetsMetrics = hasStageFlag(definition, 'resetsStepCounts') && runningRecord === null;
   const updatedRollout: Rollout = {
     ...rollout,
     // A resumed step continues where its clock stopped, and keeps its counts.
-    stage: definition.name === 'bake' ? { ...stage, heldMs: runningRecord?.heldMs ?? 0 } : stage,
+    stage: hasStageFlag(definition, 'holdsStep') ? { ...stage, heldMs: runningRecord?.heldMs ?? 0 } : stage,
     traffic: { ...rollout.traffic, wanted: desiredTraffic },
     metrics: resetsMetrics ? resetMetricsForNewWeight(rollout, now) : rollout.metrics,
     revision: rollout.revision + 1,
@@ -90,9 +83,8 @@ export const enterStage = (rollout: Rollout, definition: StageDefinition, now: M
   };
   if (shouldReadDrainCounters(updatedRollout))
     return { ...updatedRollout, metrics: updatedRollout.metrics.map((metric) => ({ ...metric, nextAt: now })) };
-  return definition.name === 'shift' && runningRecord === null
-    ? { ...updatedRollout, steps: [...updatedRollout.steps, createStepRecord(updatedRollout, now)] }
-    : updatedRollout;
+  if (!hasStageFlag(definition, 'setsStepWeight') || runningRecord !== null) return updatedRollout;
+  return { ...updatedRollout, steps: [...updatedRollout.steps, createStepRecord(updatedRollout, now)] };
 };
 
 const resetMetricsForNewWeight = (rollout: Rollout, now: Ms): Rollout['metrics'] => {
@@ -105,16 +97,15 @@ const resetMetricsForNewWeight = (rollout: Rollout, now: Ms): Rollout['metrics']
       nextAt: now,
     }));
   const resetMetrics = metrics.map((metric) => resetMetricForNewStep(metric, now));
+  if (!isCountingCohortTraffic(rollout)) return resetMetrics;
   // The cohort's failed requests count as harm to users, but not as evidence.
-  return isCountingCohortTraffic(rollout)
-    ? resetMetrics.map((metric) => ({
-        ...metric,
-        ...NO_COMPARISON_STATE,
-        failedInAll: 0,
-        failuresByPod: {},
-        streams: metric.streams.map(({ bound }) => createEvidenceStream(bound)),
-      }))
-    : resetMetrics;
+  return resetMetrics.map((metric) => ({
+    ...metric,
+    ...NO_COMPARISON_STATE,
+    failedInAll: 0,
+    failuresByPod: {},
+    streams: metric.streams.map(({ bound }) => createEvidenceStream(bound)),
+  }));
 };
 
 /** Returns the current step's record if the step has started and not ended, and otherwise null. */
@@ -143,19 +134,6 @@ export const enterPhase = (rollout: Rollout, phase: Phase, now: Ms): Rollout => 
   return firstStage === undefined ? inPhase : enterStage(inPhase, firstStage, now);
 };
 
-/**
- * The stages that are entered only by name. They handle failures, and promotions that the user's deploy step finishes.
- */
-const OUT_OF_SEQUENCE_STAGES: readonly StageName[] = [
-  'keep-canary',
-  'keep-capacity',
-  'read-stable',
-  'await-stable',
-  'without-canary',
-  'without-stable',
-  'revert-stable',
-];
-
 /** Returns the next stage of the current phase that applies, or null if there is none. */
 export const findNextStageDefinition = (rollout: Rollout): StageDefinition | null => {
   const definitions = STAGES_BY_PHASE[rollout.phase];
@@ -163,7 +141,7 @@ export const findNextStageDefinition = (rollout: Rollout): StageDefinition | nul
   return (
     definitions
       .slice(index + 1)
-      .find((definition) => !OUT_OF_SEQUENCE_STAGES.includes(definition.name) && definition.applies(rollout)) ?? null
+      .find((definition) => !hasStageFlag(definition, 'isOutOfSequence') && definition.applies(rollout)) ?? null
   );
 };
 

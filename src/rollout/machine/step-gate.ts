@@ -1,17 +1,18 @@
-import { computeScrapedPodShare } from '../../analysis/step-traffic.ts';
-import { hasMatchCohort, isCountingCohortTraffic } from '../../model/cohort.ts';
+import { isCountingCohortTraffic } from '../../model/cohort.ts';
 import type { PlannedStep } from '../../model/plan.ts';
 import type { Reason } from '../../model/reason.ts';
 import type { MetricState, Rollout, Wait } from '../../model/rollout.ts';
 import type { MetricSpec } from '../../model/spec.ts';
-import { formatCount, formatDuration, formatWeight } from '../../util/format.ts';
-import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../util/units.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
+import { formatCount, formatDuration } from '../../util/format.ts';
+import { ALL_TRAFFIC, type Ms } from '../../util/units.ts';
 import {
   describeMissingProviderData,
   getProviderDataReadyTime,
   hasDataForCurrentWeight,
   isAwaitingDelayedData,
 } from './delayed-providers.ts';
+import { checkObservedShare, MIN_MEANINGFUL_REQUESTS } from './observed-share.ts';
 import { describeFirstLoadAnalysisWait } from './phases/load.ts';
 import { checkCanaryIdleAfterSwitch, listBaselineWaits } from './switch-gate.ts';
 
@@ -27,13 +28,16 @@ export const isZeroWeightStep = ({ phase, plan, step }: Rollout): boolean =>
   phase === 'progressing' && plan.steps[step]?.weight === 0 && !isMirroringStep(plan.steps[step]);
 
 /** Returns the spec and state of each metric that can hold or fail the rollout at the moment. */
-const listDecidingMetrics = (rollout: Rollout): readonly (readonly [MetricSpec, MetricState])[] =>
-  rollout.plan.judgement.mode === 'dry-run' || (isZeroWeightStep(rollout) && !isCountingCohortTraffic(rollout))
-    ? []
-    : rollout.plan.metrics.flatMap((spec) => {
-        const state = rollout.metrics.find(({ name }) => name === spec.name);
-        return state === undefined || spec.dryRun ? [] : [[spec, state] as const];
-      });
+const listDecidingMetrics = (rollout: Rollout): readonly (readonly [MetricSpec, MetricState])[] => {
+  if (rollout.plan.judgement.mode === 'dry-run') return [];
+  if (isZeroWeightStep(rollout) && !isCountingCohortTraffic(rollout)) return [];
+  const metrics: [MetricSpec, MetricState][] = [];
+  for (const spec of rollout.plan.metrics) {
+    const state = rollout.metrics.find(({ name }) => name === spec.name);
+    if (state !== undefined && !spec.dryRun) metrics.push([spec, state]);
+  }
+  return metrics;
+};
 
 /**
  * Describes a metric that has counted no stable requests although some were expected, or returns null. A provider takes
@@ -41,23 +45,13 @@ const listDecidingMetrics = (rollout: Rollout): readonly (readonly [MetricSpec, 
  */
 export const describeMissingStableRequests = (rollout: Rollout): string | null => {
   const expectedShare = 1 - rollout.traffic.wanted.canary / ALL_TRAFFIC;
-  const uncountedMetric = listDecidingMetrics(rollout).find(
-    ([
-      { kind, onNoData },
-      {
-        step: { canary, stable },
-      },
-    ]) => {
-      const expectedRequests = (canary.requests + stable.requests) * expectedShare;
-      return (
-        kind !== 'measured' &&
-        onNoData !== 'ignore' &&
-        stable.requests === 0 &&
-        expectedRequests >= MIN_MEANINGFUL_REQUESTS
-      );
-    },
-  );
-  return uncountedMetric === undefined ? null : `${uncountedMetric[0].name}: no stable requests counted yet`;
+  for (const [{ name, kind, onNoData }, { step }] of listDecidingMetrics(rollout)) {
+    if (kind === 'measured' || onNoData === 'ignore') continue;
+    const expectedRequests = (step.canary.requests + step.stable.requests) * expectedShare;
+    if (step.stable.requests === 0 && expectedRequests >= MIN_MEANINGFUL_REQUESTS)
+      return `${name}: no stable requests counted yet`;
+  }
+  return null;
 };
 
 type MetricWait = Extract<Wait, { metric: string }>;
@@ -66,33 +60,32 @@ type MetricWait = Extract<Wait, { metric: string }>;
  * Returns the reasons why the weight cannot rise when the step's interval is over. Sampling continues during these
  * waits.
  */
-export const listReasonsStepMustWait = (rollout: Rollout): readonly MetricWait[] => [
-  ...listBaselineWaits(rollout),
-  ...listMetricsDelayingStep(rollout),
-];
+export const listReasonsStepMustWait = (rollout: Rollout): readonly MetricWait[] => {
+  const waits: MetricWait[] = [...listBaselineWaits(rollout)];
+  if (isCountingCohortTraffic(rollout)) return waits;
+  for (const [spec, state] of listDecidingMetrics(rollout)) {
+    const wait = findMetricWait(rollout, spec, state);
+    if (wait !== null) waits.push(wait);
+  }
+  return waits;
+};
 
-const listMetricsDelayingStep = (rollout: Rollout): readonly MetricWait[] =>
-  listDecidingMetrics(rollout).flatMap(([spec, state]): readonly MetricWait[] => {
-    if (isCountingCohortTraffic(rollout)) return [];
-    if (state.noDataSince !== null) {
-      if (spec.onNoData === 'ignore') return [];
-      const why = `${spec.name}: ${state.noDataWhy ?? 'no data'}`;
-      return [{ kind: 'no-data', metric: spec.name, since: state.noDataSince, why }];
-    }
-    const missingData = state.verdict.kind === 'held' ? null : describeMissingProviderData(rollout, spec, state);
-    if (missingData !== null) return [{ kind: 'evidence', metric: spec.name, why: missingData }];
-    if (state.verdict.kind === 'pass' || state.verdict.kind === 'ignored') return [];
-    // `on-no-data: ignore` covers insufficient data, but never a suspicious metric.
-    const isPending = state.verdict.kind === 'pending';
-    if (
-      spec.onNoData === 'ignore' &&
-      isPending &&
-      isStepIntervalOver(rollout) &&
-      wasSampledAtCurrentWeight(rollout, state)
-    )
-      return [];
-    return [{ kind: 'evidence', metric: spec.name, why: `${spec.name}: ${state.verdict.explanation}` }];
-  });
+/** Returns why one metric keeps the step from ending, or null if it does not. */
+const findMetricWait = (rollout: Rollout, spec: MetricSpec, state: MetricState): MetricWait | null => {
+  const { name, onNoData } = spec;
+  const { verdict, noDataSince, noDataWhy } = state;
+  if (noDataSince !== null) {
+    if (onNoData === 'ignore') return null;
+    return { kind: 'no-data', metric: name, since: noDataSince, why: `${name}: ${noDataWhy ?? 'no data'}` };
+  }
+  const missingData = verdict.kind === 'held' ? null : describeMissingProviderData(rollout, spec, state);
+  if (missingData !== null) return { kind: 'evidence', metric: name, why: missingData };
+  if (verdict.kind === 'pass' || verdict.kind === 'ignored') return null;
+  // `on-no-data: ignore` covers insufficient data, but never a suspicious metric.
+  const ignoresLackOfData = onNoData === 'ignore' && verdict.kind === 'pending';
+  if (ignoresLackOfData && isStepIntervalOver(rollout) && wasSampledAtCurrentWeight(rollout, state)) return null;
+  return { kind: 'evidence', metric: name, why: `${name}: ${verdict.explanation}` };
+};
 
 /** True if the metric was sampled after the current weight was verified. */
 const wasSampledAtCurrentWeight = ({ stage }: Rollout, { sampledAt }: MetricState): boolean =>
@@ -103,7 +96,7 @@ const wasSampledAtCurrentWeight = ({ stage }: Rollout, { sampledAt }: MetricStat
  * its own step, and not with the next one.
  */
 export const lacksEndOfStepSample = (rollout: Rollout, { sampledAt, noDataSince }: MetricState): boolean =>
-  rollout.stage.name === 'bake' &&
+  hasStageFlag(rollout.stage, 'holdsStep') &&
   isStepIntervalOver(rollout) &&
   noDataSince === null &&
   (sampledAt ?? 0) < rollout.stage.countedUntil;
@@ -115,9 +108,13 @@ export const isAwaitingEndOfStepData = (rollout: Rollout): boolean =>
   );
 
 /** Describes the data for this stage that a provider with time buckets still lacks, or returns null. */
-export const describeProviderDataWait = (rollout: Rollout): string | null =>
-  listDecidingMetrics(rollout).flatMap(([spec, state]) => describeMissingProviderData(rollout, spec, state) ?? [])[0] ??
-  null;
+export const describeProviderDataWait = (rollout: Rollout): string | null => {
+  for (const [spec, state] of listDecidingMetrics(rollout)) {
+    const missingData = describeMissingProviderData(rollout, spec, state);
+    if (missingData !== null) return missingData;
+  }
+  return null;
+};
 
 /** A metric without data is queried again within this time. */
 const MAX_REQUERY_DELAY_MS: Ms = 5_000;
@@ -138,7 +135,7 @@ export const wasCanaryAnalysed = (rollout: Rollout): boolean => {
   const { step, stage, plan } = rollout;
   if (step > plan.steps.findIndex(({ weight }) => weight > 0)) return true;
   if (isZeroWeightStep(rollout) || describeFirstLoadAnalysisWait(rollout) !== null) return false;
-  if (stage.name !== 'bake' || hasSuspectMetric(rollout)) return false;
+  if (!hasStageFlag(stage, 'holdsStep') || hasSuspectMetric(rollout)) return false;
   if (
     listDecidingMetrics(rollout).some(
       ([spec, state]) => spec.onNoData !== 'ignore' && !hasDataForCurrentWeight(rollout, spec, state),
@@ -188,7 +185,7 @@ export const findMetricFailure = (rollout: Rollout, now: Ms): Reason | null => {
       return { code, metric: spec.name, text: `${spec.name}: ${explanation}`, ...(cause && { cause }) };
     }
   }
-  if (rollout.phase !== 'progressing' || rollout.stage.name !== 'bake') return null;
+  if (rollout.phase !== 'progressing' || !hasStageFlag(rollout.stage, 'holdsStep')) return null;
   return (
     checkCanaryIdleAfterSwitch(rollout) ??
     checkNoDataTimeout(rollout, now) ??
@@ -259,115 +256,4 @@ const withLikelyNoDataCauses = (rollout: Rollout, reason: Reason): Reason => {
     ...reason,
     text: `${reason.text}. Stable served ${formatCount(state.step.stable.requests)} requests in that time. ${causes}`,
   };
-};
-
-// The functions below compute the canary's observed share of the traffic, and check it against the weight.
-
-/**
- * This many requests are enough to reveal a serious fault. If this many were expected and none arrived, that is not
- * chance.
- */
-const MIN_MEANINGFUL_REQUESTS = 20;
-
-/** Returns the first metric that counts requests. The canary's traffic share is measured with it. */
-const findTrafficShareMetric = ({ plan, metrics }: Rollout): MetricState | undefined => {
-  const countedSpec = plan.metrics.find(({ kind }) => kind !== 'measured');
-  return metrics.find(({ name }) => name === countedSpec?.name);
-};
-
-/**
- * Returns the canary's share of the request rate, or null if a version has not been counted yet. Rates are used
- * because, in a short step, one version may have been counted for a scrape longer than the other.
- */
-const computeCanaryRateShare = ({ share, shareMs }: MetricState): number | null => {
-  // A state saved by an earlier version of the action has no counting periods, so plain counts are used.
-  if (shareMs === undefined) return share.canary / (share.canary + share.stable);
-  if (shareMs.canary === 0 || shareMs.stable === 0) return null;
-  const [canary, stable] = [share.canary / shareMs.canary, share.stable / shareMs.stable];
-  return canary / (canary + stable);
-};
-
-export const computeObservedShare = (
-  rollout: Rollout,
-): {
-  readonly share: BasisPoints;
-  readonly canary: number;
-  readonly requests: number;
-  readonly scrapes: number;
-} | null => {
-  const state = findTrafficShareMetric(rollout);
-  if (state === undefined) return null;
-  const requests = state.share.canary + state.share.stable;
-  const canaryShare = computeCanaryRateShare(state);
-  if (requests === 0 || state.shareScrapes === 0 || canaryShare === null) return null;
-  const { canary } = state.share;
-  const share = Math.round(canaryShare * ALL_TRAFFIC);
-  return { share, canary, requests, scrapes: state.shareScrapes };
-};
-
-/**
- * Returns the lowest canary share that the counts allow. The share by rate is too high if one sample spans the time
- * before the canary grew. The share by count is too high if stable was counted for a shorter time. Both are too high if
- * the provider lacks some of stable's pods.
- */
-const computeShareLowerBound = (rollout: Rollout, state: MetricState): number => {
-  const { canary, stable } = state.share;
-  const share = Math.min(canary / (canary + stable), computeCanaryRateShare(state) ?? 1);
-  return share / (share + (1 - share) / computeScrapedPodShare(rollout, state, 'stable'));
-};
-
-/**
- * The model of one client that keeps its connection to the canary: its requests per second, and the bounds on the
- * traffic share that it may explain.
- */
-const STICKY_CLIENT = { rps: 2, least: 0.08, most: 0.4 } as const;
-
-const computeRequestsPerSecond = ({ share, shareMs }: MetricState): number =>
-  (1000 * (share.canary + share.stable)) / Math.max(1, shareMs?.canary ?? 0, shareMs?.stable ?? 0);
-
-const estimateStickyClientShare = (state: MetricState): number =>
-  Math.min(STICKY_CLIENT.most, Math.max(STICKY_CLIENT.least, STICKY_CLIENT.rps / computeRequestsPerSecond(state)));
-
-/**
- * Checks the canary's observed traffic share against its weight (verification level V3). A higher share, or no request
- * where at least 20 were expected, means that the weight is not in effect. A lower share is only reported, because
- * traffic may bypass the route to stable.
- *
- * The tolerance is at least three percentage points or four standard errors. It also allows for the versions' samples
- * being one and a half scrapes apart.
- */
-const checkObservedShare = (rollout: Rollout): Reason | null => {
-  const [observed, state] = [computeObservedShare(rollout), findTrafficShareMetric(rollout)];
-  const { steps, abilities, target } = rollout.plan;
-  if ((steps[rollout.step]?.mirror ?? 0) > 0 || isCountingCohortTraffic(rollout) || state === undefined) return null;
-  // If the canary's own pods serve the preview, the testers' requests add to its share, so the share cannot be checked.
-  if (observed === null || abilities.unit === 'pods' || (target.preview?.own === null && !hasMatchCohort(target)))
-    return null;
-  const spec = rollout.plan.metrics.find(({ name }) => name === state.name);
-  const isPreset = spec?.kind !== 'measured' && spec?.signals !== undefined;
-  // Partial counts, as from several worker processes behind one metrics port, give no reliable share.
-  if (isPreset && state.isPartial === true) return null;
-  const expectedShare = rollout.traffic.wanted.canary / ALL_TRAFFIC;
-  // With `sticky`, the router splits clients and not requests. If every client is busy, the sample has few clients.
-  const isSticky = target.sticky !== undefined;
-  const draws = isSticky
-    ? Math.min(observed.requests, computeRequestsPerSecond(state) / STICKY_CLIENT.rps)
-    : observed.requests;
-  const standardError = Math.sqrt((expectedShare * (1 - expectedShare)) / draws);
-  const minTolerance = isPreset || isSticky ? estimateStickyClientShare(state) : 0.03;
-  const tolerance =
-    Math.max(minTolerance, 4 * standardError) + (1.5 * expectedShare * (1 - expectedShare)) / observed.scrapes;
-  const buildUnconfirmedReason = (text: string): Reason => ({ code: 'weight-not-confirmed', metric: null, text });
-  if (computeShareLowerBound(rollout, state) > expectedShare + tolerance) {
-    return buildUnconfirmedReason(
-      `The canary weight is ${formatWeight(rollout.traffic.wanted.canary)}, but the canary received ${formatWeight(observed.share)} of ${formatCount(observed.requests)} requests`,
-    );
-  }
-  // A preset detects a canary without requests with its own signal, whose message also lists the other causes.
-  if (!isPreset && observed.canary === 0 && !isSticky && expectedShare * observed.requests >= MIN_MEANINGFUL_REQUESTS) {
-    return buildUnconfirmedReason(
-      `The canary weight is ${formatWeight(rollout.traffic.wanted.canary)}, but the canary received none of ${formatCount(observed.requests)} requests`,
-    );
-  }
-  return null;
 };

@@ -1,8 +1,9 @@
 import { getVersionUnderTest } from '../../analysis/metric-state.ts';
 import type { MetricState, Rollout, StepMetric, StepRecord } from '../../model/rollout.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
 import type { VerificationLevel } from '../../model/traffic.ts';
 import type { Ms, VersionRole } from '../../util/units.ts';
-import { computeObservedShare } from './step-gate.ts';
+import { computeObservedShare } from './observed-share.ts';
 
 /** Updates the running step's record, which the report shows. Any verdict other than `running` closes the record. */
 export const updateStepRecord = (rollout: Rollout, now: Ms, verdict: StepRecord['verdict'] = 'running'): Rollout => {
@@ -13,7 +14,7 @@ export const updateStepRecord = (rollout: Rollout, now: Ms, verdict: StepRecord[
   const updatedRecord: StepRecord = {
     ...record,
     verifiedAt: record.verifiedAt ?? rollout.stage.verifiedAt,
-    heldMs: rollout.stage.name === 'bake' ? rollout.stage.heldMs : record.heldMs,
+    heldMs: hasStageFlag(rollout.stage, 'holdsStep') ? rollout.stage.heldMs : record.heldMs,
     verification: share !== null && record.verifiedAt !== null ? 'V3' : getStepVerificationLevel(rollout, record),
     observedShare: share?.share ?? null,
     verdict,

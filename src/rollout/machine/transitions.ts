@@ -1,12 +1,11 @@
 import type { Reason } from '../../model/reason.ts';
-import type { Effect, Observation, Rollout, TerminalPhase } from '../../model/rollout.ts';
+import type { Effect, Observation, OpenPhase, Rollout, TerminalPhase } from '../../model/rollout.ts';
 import { findReadyStableRequirement } from '../../model/serving.ts';
+import { hasStageFlag } from '../../model/stage-flags.ts';
 import type { Ms } from '../../util/units.ts';
 import { isApplicationReleaseIncomplete, isHelmUpgradeInProgress } from './phases/application.ts';
-import { isCleanupStage } from './phases/cleaning.ts';
-import { type Failover, formatFailoverWarning, isFailoverStage } from './phases/failover.ts';
+import { type Failover, formatFailoverWarning } from './phases/failover.ts';
 import { isCanaryDownAndStableUp, isStableUpdatedInPlace, isUpdatedStableAtFault } from './phases/in-place.ts';
-import { isFallbackToCanaryStage, isTrafficReturnStage } from './phases/promoting.ts';
 import { enterPhase, enterStageByName, isTerminalPhase } from './stage.ts';
 import { updateStepRecord } from './steps.ts';
 
@@ -27,10 +26,10 @@ export const dropCancellableEffects = (rollout: Rollout): Rollout => ({
  * Handles a failure. Before the point of no return, the rollout is rolled back. After that point, or during a rollback,
  * it halts with traffic on the healthy version.
  */
-export const rollBackOrHalt = (rollout: Rollout, reason: Reason, now: Ms): Rollout =>
-  rollout.phase !== 'rolling-back' && rollout.committedAt === null
-    ? startRollback(rollout, reason, now)
-    : haltRollout(rollout, reason, now);
+export const rollBackOrHalt = (rollout: Rollout, reason: Reason, now: Ms): Rollout => {
+  if (rollout.phase === 'rolling-back' || rollout.committedAt !== null) return haltRollout(rollout, reason, now);
+  return startRollback(rollout, reason, now);
+};
 
 /**
  * Starts the rollback. A forward write in flight cannot be cancelled, so it stays open as superseded, and the rollback
@@ -95,7 +94,7 @@ export const haltRollout = (rollout: Rollout, reason: Reason, now: Ms): Rollout 
   if (
     phase === 'promoting' &&
     canFallBackToCanary &&
-    (isTrafficReturnStage(stage.name) || hasInPlaceUpdateBrokenStable(haltingRollout))
+    (hasStageFlag(stage, 'isTrafficReturn') || hasInPlaceUpdateBrokenStable(haltingRollout))
   )
     return enterStageByName(dropCancellableEffects(haltingRollout), 'keep-canary', now);
   return enterTerminalPhase(haltingRollout, 'halted', haltingRollout.reason, now);
@@ -107,7 +106,7 @@ export const haltRollout = (rollout: Rollout, reason: Reason, now: Ms): Rollout 
  */
 const hasInPlaceUpdateBrokenStable = (rollout: Rollout): boolean =>
   isStableUpdatedInPlace(rollout.plan) &&
-  rollout.stage.name === 'stable-ready' &&
+  hasStageFlag(rollout.stage, 'awaitsUpdatedStable') &&
   isUpdatedStableAtFault(rollout, rollout.reason);
 
 /** Appends a later failure to the text of the original reason, which keeps its code. */
@@ -122,10 +121,10 @@ const appendFollowUpFailure = (originalReason: Reason | null, laterFailure: Reas
  */
 const shouldIgnoreCancellation = (rollout: Rollout): boolean => {
   const { phase, stage } = rollout;
-  if (phase === 'rolling-back' || isFallbackToCanaryStage(stage.name) || rollout.undoes) return true;
+  if (phase === 'rolling-back' || hasStageFlag(stage, 'isFallbackToCanary') || rollout.undoes) return true;
   if (phase !== 'promoting' || rollout.committedAt === null) return false;
-  if (isFailoverStage(stage.name) || isHelmUpgradeInProgress(rollout)) return true;
-  return isTrafficReturnStage(stage.name) ? isCanaryDownAndStableUp(rollout) : isCleanupStage(stage.name);
+  if (hasStageFlag(stage, 'isFailover') || isHelmUpgradeInProgress(rollout)) return true;
+  return hasStageFlag(stage, 'isTrafficReturn') ? isCanaryDownAndStableUp(rollout) : hasStageFlag(stage, 'isCleanup');
 };
 
 /**
@@ -154,6 +153,13 @@ const STEP_VERDICT_BY_PHASE = {
   halted: 'failed',
 } as const;
 
+/** Returns the phase in which a rollout that is about to end can be reopened, or null if that is not possible. */
+const findPhaseToReopenIn = (rollout: Rollout, terminalPhase: TerminalPhase): OpenPhase | null => {
+  if (terminalPhase === 'promoted' || terminalPhase === 'rolled-back') return null;
+  if (isApplicationReleaseIncomplete({ ...rollout, phase: terminalPhase })) return null;
+  return isTerminalPhase(rollout.phase) ? null : rollout.phase;
+};
+
 export const enterTerminalPhase = (
   rollout: Rollout,
   phase: TerminalPhase,
@@ -163,15 +169,9 @@ export const enterTerminalPhase = (
   ...updateStepRecord(rollout, now, STEP_VERDICT_BY_PHASE[phase]),
   phase,
   reason,
-  reopensAs:
-    isTerminalPhase(rollout.phase) ||
-    isApplicationReleaseIncomplete({ ...rollout, phase }) ||
-    phase === 'promoted' ||
-    phase === 'rolled-back'
-      ? null
-      : rollout.phase,
+  reopensAs: findPhaseToReopenIn(rollout, phase),
   checks: false,
-  finishedAt: (phase === 'rolled-back' ? rollout.held?.since : undefined) ?? now,
+  finishedAt: phase === 'rolled-back' ? (rollout.held?.since ?? now) : now,
   open: [],
   waits: [],
 });

@@ -72,8 +72,8 @@ export const buildObservation = (
     at,
     ...(poll.depth === 'pods' && {
       health: { stable: readVersionHealth('stable'), canary: readVersionHealth('canary') },
+      canaryPods: workload.pods(cache, target, 'canary').filter(mayPodBeRunning).length,
     }),
-    ...(poll.depth === 'pods' && { canaryPods: workload.pods(cache, target, 'canary').filter(mayPodBeRunning).length }),
     asked: poll.want,
     traffic: traffic.ok ? traffic.value : null,
     trafficProblem: traffic.ok ? null : traffic.problem,
@@ -83,17 +83,16 @@ export const buildObservation = (
     progress: poll.stage === null ? null : workload.progress(cache, target, poll.stage),
     restored: wereAllRoutesRead(router, cache, target) && router.restore(cache, target, original, guard).length === 0,
     stable: versions.stable === null ? null : withoutStalePodData(versions.stable, poll),
-    // A light poll does not read EndpointSlices.
-    canary:
-      versions.canary === null
-        ? null
-        : {
-            ...withoutStalePodData(versions.canary, poll),
-            ...(failure !== null && { failure }),
-            endpoints: poll.depth === 'light' ? null : versions.canary.endpoints,
-          },
+    canary: versions.canary === null ? null : buildCanaryStatus(versions.canary, failure, poll),
   };
 };
+
+const buildCanaryStatus = (canary: VersionStatus, failure: string | null, poll: ObserveEffect): VersionStatus => ({
+  ...withoutStalePodData(canary, poll),
+  ...(failure !== null && { failure }),
+  // A light poll does not read EndpointSlices.
+  endpoints: poll.depth === 'light' ? null : canary.endpoints,
+});
 
 /**
  * Clears the pods' restart fingerprints unless this poll read the pods, because the cache may hold pods from an earlier
@@ -123,44 +122,6 @@ const hasDesiredTraffic = (
   return planned.ok && planned.value.length === 0;
 };
 
-/** A watch is opened at most this often, in case it is rejected or ends at once. */
-const WATCH_RETRY_MS: Ms = 60_000;
-
-/**
- * Watches the canary and calls `onPodsLost` as soon as fewer of its pods are ready. Polls during a step are seconds
- * apart, and until the next one those pods' users, or with some routers all users, get errors.
- *
- * The watch only triggers an early poll. Without the `watch` permission, or if the connection dies unnoticed, the next
- * poll sees the same. It ends when the signal fires, and never throws.
- */
-export const watchCanaryReadyPods = async (
-  { cluster, workload, clock }: Pick<ReconcileContext, 'cluster' | 'workload' | 'clock'>,
-  target: Target,
-  signal: AbortSignal,
-  onPodsLost: () => void,
-): Promise<void> => {
-  const ref = workload.canary(target);
-  const watchRef = { ...createListRef(ref, ref.namespace), fieldSelector: `metadata.name=${ref.name}` };
-  const countReadyPods = (object: KubeObject | null): number => {
-    const cache: ObjectCache = { objects: new Map([[toCacheKey(ref), object]]), lists: new Map() };
-    return workload.observe(cache, target).canary?.ready ?? 0;
-  };
-  let previousReady = 0;
-  while (!signal.aborted) {
-    const openedAt = clock.now();
-    try {
-      for await (const { type, object } of cluster.watch(watchRef, signal)) {
-        const currentReady = countReadyPods(type === 'DELETED' ? null : object);
-        if (currentReady < previousReady) onPodsLost();
-        previousReady = currentReady;
-      }
-    } catch {
-      // A watch that breaks is treated as ended, and is opened again later.
-    }
-    await clock.sleepUntil(openedAt + WATCH_RETRY_MS, signal).catch(() => {});
-  }
-};
-
 /**
  * Returns the cache with the nodes added, if a pod runs a different digest than the analysed one. The nodes can show
  * that it is the same image on another platform. Returns null if no digest differs, or if the nodes cannot be listed.
@@ -179,9 +140,8 @@ export const readNodesIfDigestsDiffer = async (
   if (driftedStableImage === null && driftedCanaryImage === null) return null;
   const nodes = createListRef(NODE, '');
   const response = await cluster.list(nodes, signal);
-  return response.kind === 'ok'
-    ? mergeCaches(cache, { objects: new Map(), lists: new Map([[toCacheKey(nodes), response.value]]) })
-    : null;
+  if (response.kind !== 'ok') return null;
+  return mergeCaches(cache, { objects: new Map(), lists: new Map([[toCacheKey(nodes), response.value]]) });
 };
 
 export const EMPTY_CACHE: ObjectCache = { objects: new Map(), lists: new Map() };
@@ -207,17 +167,20 @@ export const readObjectsIntoCache = async (
   const responses = await Promise.all(uniqueRefs.map((ref) => readObjectOrList(cluster, ref, signal)));
   const objects = new Map<string, KubeObject | null>();
   const lists = new Map<string, readonly KubeObject[]>();
-  for (const { ref, answer } of responses) {
-    if (answer.kind !== 'ok' && answer.kind !== 'missing')
-      return { kind: 'failed', problem: answer, what: describeReadRef(ref) };
-    if (isListRef(ref)) lists.set(toCacheKey(ref), answer.kind === 'ok' ? (answer.value as readonly KubeObject[]) : []);
-    else objects.set(toCacheKey(ref), answer.kind === 'ok' ? (answer.value as KubeObject) : null);
+  for (const { ref, response } of responses) {
+    if (response.kind !== 'ok' && response.kind !== 'missing')
+      return { kind: 'failed', problem: response, what: describeReadRef(ref) };
+    if (isListRef(ref))
+      lists.set(toCacheKey(ref), response.kind === 'ok' ? (response.value as readonly KubeObject[]) : []);
+    else objects.set(toCacheKey(ref), response.kind === 'ok' ? (response.value as KubeObject) : null);
   }
   const missingRoutes = routes.filter((ref) => objects.get(toCacheKey(ref)) === null);
-  const response = missingRoutes.length === 0 ? null : await cluster.discover(missingRoutes, signal);
-  if (response !== null && response.kind !== 'ok') return { kind: 'failed', problem: response, what: 'the route APIs' };
+  if (missingRoutes.length === 0) return { kind: 'read', cache: { objects, lists } };
+
+  const discovery = await cluster.discover(missingRoutes, signal);
+  if (discovery.kind !== 'ok') return { kind: 'failed', problem: discovery, what: 'the route APIs' };
   for (const [index, ref] of missingRoutes.entries()) {
-    const versions = response?.value[index] ?? [];
+    const versions = discovery.value[index] ?? [];
     if (versions.length > 0 && !versions.includes(ref.apiVersion)) objects.delete(toCacheKey(ref));
   }
   return { kind: 'read', cache: { objects, lists } };
@@ -236,9 +199,9 @@ const readObjectOrList = async (
   cluster: Cluster,
   ref: ReadRef,
   signal: AbortSignal,
-): Promise<{ ref: ReadRef; answer: ReadResponse }> => ({
+): Promise<{ ref: ReadRef; response: ReadResponse }> => ({
   ref,
-  answer: isListRef(ref) ? await cluster.list(ref, signal) : await cluster.read(ref, signal),
+  response: isListRef(ref) ? await cluster.list(ref, signal) : await cluster.read(ref, signal),
 });
 
 /** Merges two object caches. Entries in the newer one replace those in the older one. */

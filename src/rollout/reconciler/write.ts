@@ -1,16 +1,12 @@
-import { buildFencingTokenPath, type FencingGuard, readFencingToken } from '../../kube/objects/fencing-tokens.ts';
-import { buildRemoveOperation } from '../../kube/objects/json-patch.ts';
-import { buildManagedDeleteRequest, MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../kube/objects/managed.ts';
+import { buildManagedDeleteRequest } from '../../kube/objects/managed.ts';
 import {
   createObjectRef,
   DEPLOYMENT,
   formatObjectRef,
-  getCachedObject,
   isListRef,
   type ObjectCache,
   type ObjectRef,
   type ReadRef,
-  SERVICE,
   toCacheKey,
   type WriteRequest,
 } from '../../kube/objects/objects.ts';
@@ -22,7 +18,7 @@ import type { Traffic } from '../../model/traffic.ts';
 import type { CallProblem } from '../../ports/cluster.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { isRollbackWrite } from '../machine/effects.ts';
-import { isStableOnOldVersion, shouldPauseAtPromotion } from '../machine/phases/in-place.ts';
+import { findCommitBlocker } from './commit-check.ts';
 import type { ReconcileContext } from './context.ts';
 import {
   buildClaimRequest,
@@ -30,9 +26,11 @@ import {
   buildRollbackTokenRemoval,
   buildUnclaimRequest,
   isRollbackDisabled,
+  listCanaryServiceRefs,
 } from './fencing.ts';
 import { findForeignRouteChange, type WrittenSplits } from './foreign-change.ts';
 import { withLastReleaseAnnotation } from './last-release.ts';
+import { adoptLateCreatedObjects, buildAdoptionRequests } from './late-objects.ts';
 import { findUnreadRoute, listPollRefs, mergeCaches, readObjectsIntoCache } from './observe.ts';
 import {
   findForeignRouterObject,
@@ -57,8 +55,8 @@ const listFencedObjects = (
   { plan }: Rollout,
   cache: ObjectCache,
 ): readonly ObjectRef[] => {
-  const { namespace, canaryService, canaryDeployment, routes, companions } = plan.target;
-  const service = canaryService === null ? [] : [createObjectRef(SERVICE, namespace, canaryService)];
+  const { namespace, canaryDeployment, routes, companions } = plan.target;
+  const service = listCanaryServiceRefs(plan.target);
   const previewRefs = listPreviewObjectRefs(plan.target);
   const createdRefs = [
     createObjectRef(DEPLOYMENT, namespace, canaryDeployment),
@@ -151,10 +149,10 @@ const planWriteRequests = (
   rollout: Rollout,
   intent: WriteIntent,
   {
-    seen: cache,
-    left,
+    cache,
+    writtenSplits,
     isWanted,
-  }: { readonly seen: ObjectCache; readonly left: WrittenSplits; readonly isWanted: () => boolean },
+  }: { readonly cache: ObjectCache; readonly writtenSplits: WrittenSplits; readonly isWanted: () => boolean },
 ): Result<readonly WriteRequest[], WriteOutcome> => {
   const foreignObject =
     intent.kind === 'traffic' ? findForeignRouterObject(cache, rollout.plan.target, context.guard) : null;
@@ -163,12 +161,11 @@ const planWriteRequests = (
     return problem(buildRejectedWriteOutcome('object-exists', why, true));
   }
   const planned = buildRequestsForIntent(context, rollout, intent, cache);
-  const changeMessage = findForeignRouteChange(context, rollout, intent, { seen: cache, left, planned });
+  const changeMessage = findForeignRouteChange(context, rollout, intent, { cache, writtenSplits, planned });
   if (changeMessage !== null)
     return problem(isWanted() ? buildRejectedWriteOutcome('route-changed', changeMessage, true) : CANCELLED_OUTCOME);
-  return planned.ok
-    ? planned
-    : problem(buildRejectedWriteOutcome('refused-by-cluster', planned.problem, !isRollbackWrite(intent)));
+  if (planned.ok) return planned;
+  return problem(buildRejectedWriteOutcome('refused-by-cluster', planned.problem, !isRollbackWrite(intent)));
 };
 
 /**
@@ -186,7 +183,8 @@ const listToleratedChangeWarnings = (
   if (intent.kind !== 'traffic') return [];
   return router
     .check(cache, plan.target, plan.original)
-    .flatMap(({ severity, code, message }) => (severity === 'warning' && code === 'route-changed' ? [message] : []))
+    .filter(({ severity, code }) => severity === 'warning' && code === 'route-changed')
+    .map(({ message }) => message)
     .filter((message) => !warnings.includes(message));
 };
 
@@ -208,19 +206,19 @@ export const executeWriteIntent = async (
     /**
      * The traffic splits that this run has written. If unset, changes to the route by other clients are not detected.
      */
-    readonly left?: WrittenSplits;
+    readonly writtenSplits?: WrittenSplits;
   },
 ): Promise<WriteOutcome> => {
+  const { signal } = options;
+  const { routes } = rollout.plan.target;
+  const isRollback = isRollbackWrite(intent);
+  const isWanted = (): boolean => isRollback || (options.isWanted?.() ?? true);
   let latestCache = cache;
   for (let attempt = 0; attempt < MAX_WRITE_ATTEMPTS; attempt += 1) {
-    if (attempt > 0 || !isRollbackWrite(intent) || !areRoutesCached(context, rollout, latestCache)) {
-      const { routes } = rollout.plan.target;
-      const readResult = await readObjectsIntoCache(
-        context.cluster,
-        listRefsForWrite(context, rollout, intent),
-        options.signal,
-        routes,
-      );
+    const canUseCache = isRollback && attempt === 0 && areRoutesCached(context, rollout, latestCache);
+    if (!canUseCache) {
+      const refs = listRefsForWrite(context, rollout, intent);
+      const readResult = await readObjectsIntoCache(context.cluster, refs, signal, routes);
       if (readResult.kind === 'failed') return toFailedWriteOutcome(readResult.problem, readResult.what, intent);
       const unreadRoute = intent.kind === 'last-resort' ? null : findUnreadRoute(readResult.cache, routes);
       if (unreadRoute !== null)
@@ -228,41 +226,37 @@ export const executeWriteIntent = async (
       latestCache = mergeCaches(latestCache, readResult.cache);
       options.remember(latestCache);
     }
-    const isWriteStillWanted = (): boolean => isRollbackWrite(intent) || (options.isWanted?.() ?? true);
+
     const adoptionRequests = buildAdoptionRequests(context, rollout, intent, latestCache);
-    if (
-      adoptionRequests.length > 0 &&
-      (await adoptLateCreatedObjects(context, adoptionRequests, {
-        signal: options.signal,
-        isWanted: isWriteStillWanted,
-      }))
-    )
-      continue;
-    const updateBlocker =
-      intent.kind === 'commit' ? await findStableUpdateBlocker(context, rollout, latestCache, options.signal) : null;
-    if (updateBlocker !== null)
-      return buildRejectedWriteOutcome('stable-changed', `Stable cannot be updated: ${updateBlocker}`, true);
+    if (adoptionRequests.length > 0) {
+      const mustReadAgain = await adoptLateCreatedObjects(context, adoptionRequests, { signal, isWanted });
+      if (mustReadAgain) continue;
+    }
+    if (intent.kind === 'commit') {
+      const updateBlocker = await findCommitBlocker(context, rollout, latestCache, signal);
+      if (updateBlocker !== null)
+        return buildRejectedWriteOutcome('stable-changed', `Stable cannot be updated: ${updateBlocker}`, true);
+    }
+
     const planned = planWriteRequests(context, rollout, intent, {
-      seen: latestCache,
-      left: options.left ?? null,
-      isWanted: isWriteStillWanted,
+      cache: latestCache,
+      writtenSplits: options.writtenSplits ?? null,
+      isWanted,
     });
     if (!planned.ok) return planned.problem;
     // If the cache shows nothing to roll back, it is read again, because a write may have landed since.
-    if (isRollbackWrite(intent) && attempt === 0 && planned.value.length === 0) continue;
-    const rollbackBlocker =
-      isRollbackWrite(intent) && attempt > 0 ? findRollbackBlocker(context, rollout, planned.value, latestCache) : null;
-    if (rollbackBlocker !== null) return rollbackBlocker;
-    const sendResult = await sendWriteRequests(context, planned.value, {
-      atOnce: isRollbackWrite(intent),
-      signal: options.signal,
-      isWanted: isWriteStillWanted,
-    });
-    if (sendResult === 'unwanted') return CANCELLED_OUTCOME;
-    if (sendResult === null)
+    if (isRollback && attempt === 0 && planned.value.length === 0) continue;
+    if (isRollback && attempt > 0) {
+      const rollbackBlocker = findRollbackBlocker(context, rollout, planned.value, latestCache);
+      if (rollbackBlocker !== null) return rollbackBlocker;
+    }
+
+    const sendResult = await sendWriteRequests(context, planned.value, { inParallel: isRollback, signal, isWanted });
+    if (sendResult.kind === 'cancelled') return CANCELLED_OUTCOME;
+    if (sendResult.kind === 'sent')
       return { kind: 'done', notes: listToleratedChangeWarnings(context, rollout, intent, latestCache) };
     if (sendResult.problem.kind !== 'conflict')
-      return toFailedWriteOutcome(sendResult.problem, sendResult.what, intent);
+      return toFailedWriteOutcome(sendResult.problem, sendResult.subject, intent);
   }
   return buildRejectedWriteOutcome(
     'refused-by-cluster',
@@ -284,11 +278,12 @@ const touchesCopiedResources = (intent: WriteIntent): boolean => {
   return ['claim', 'hold', 'commit', 'unclaim'].includes(intent.kind);
 };
 
-const listRefsForWrite = (context: ReconcileContext, { plan }: Rollout, intent: WriteIntent): readonly ReadRef[] => [
-  ...listPollRefs(context, plan, 'full'),
-  ...(touchesCopiedResources(intent) ? plan.target.companions.map(({ ref }) => ref) : []),
-  ...(intent.kind === 'watchdog' ? listWatchdogRefs(context, plan) : []),
-];
+const listRefsForWrite = (context: ReconcileContext, { plan }: Rollout, intent: WriteIntent): readonly ReadRef[] => {
+  const refs = [...listPollRefs(context, plan, 'full')];
+  if (touchesCopiedResources(intent)) refs.push(...plan.target.companions.map(({ ref }) => ref));
+  if (intent.kind === 'watchdog') refs.push(...listWatchdogRefs(context, plan));
+  return refs;
+};
 
 /** True if the routes have been read at least once. A rollback planned without them would write nothing. */
 const areRoutesCached = ({ router }: ReconcileContext, { plan }: Rollout, cache: ObjectCache): boolean =>
@@ -319,10 +314,12 @@ const findRollbackBlocker = (
   };
 };
 
-interface SendProblem {
-  readonly problem: CallProblem;
-  readonly what: string;
-}
+type SendResult =
+  | { readonly kind: 'sent' }
+  /** The write was not wanted any more, so its remaining requests were not sent. */
+  | { readonly kind: 'cancelled' }
+  /** A request failed. `subject` names the request or its object, for the error message. */
+  | { readonly kind: 'failed'; readonly problem: CallProblem; readonly subject: string };
 
 const CANCELLED_OUTCOME: WriteOutcome = {
   kind: 'failed',
@@ -338,35 +335,36 @@ const sendWriteRequests = async (
   context: ReconcileContext,
   requests: readonly WriteRequest[],
   {
-    atOnce,
+    inParallel,
     signal,
     isWanted,
-  }: { readonly atOnce: boolean; readonly signal: AbortSignal; readonly isWanted: () => boolean },
-): Promise<SendProblem | 'unwanted' | null> => {
-  if (atOnce) {
-    const responses = await Promise.all(requests.map((request) => sendWriteRequest(context, request, signal)));
-    return responses.find((response) => response !== null) ?? null;
+  }: { readonly inParallel: boolean; readonly signal: AbortSignal; readonly isWanted: () => boolean },
+): Promise<SendResult> => {
+  if (inParallel) {
+    const results = await Promise.all(requests.map((request) => sendWriteRequest(context, request, signal)));
+    return results.find(({ kind }) => kind === 'failed') ?? { kind: 'sent' };
   }
   for (const request of requests) {
-    if (!isWanted()) return 'unwanted';
-    const response = await sendWriteRequest(context, request, signal);
-    if (response !== null) return response;
+    if (!isWanted()) return { kind: 'cancelled' };
+    const result = await sendWriteRequest(context, request, signal);
+    if (result.kind === 'failed') return result;
   }
-  return null;
+  return { kind: 'sent' };
 };
 
 const sendWriteRequest = async (
   { cluster }: ReconcileContext,
   request: WriteRequest,
   signal: AbortSignal,
-): Promise<SendProblem | null> => {
+): Promise<SendResult> => {
   const response = await cluster.send(request, { dryRun: false, signal });
-  if (response.kind === 'ok') return null;
+  if (response.kind === 'ok') return { kind: 'sent' };
+  const objectName = formatObjectRef(request.ref);
+  if (response.kind !== 'missing')
+    return { kind: 'failed', problem: response, subject: `${request.verb} ${objectName}` };
   // Deleting a missing object counts as success. Patching one counts as a conflict, so that the write is planned again.
-  if (response.kind === 'missing' && request.verb === 'delete') return null;
-  if (response.kind === 'missing')
-    return { problem: { kind: 'conflict', message: response.message }, what: formatObjectRef(request.ref) };
-  return { problem: response, what: `${request.verb} ${formatObjectRef(request.ref)}` };
+  if (request.verb === 'delete') return { kind: 'sent' };
+  return { kind: 'failed', problem: { kind: 'conflict', message: response.message }, subject: objectName };
 };
 
 const toFailedWriteOutcome = (problem: CallProblem, subject: string, intent: WriteIntent): WriteOutcome => {
@@ -384,121 +382,4 @@ const toFailedWriteOutcome = (problem: CallProblem, subject: string, intent: Wri
     case 'unreachable':
       return { kind: 'failed', code: 'cluster-unreachable', reason };
   }
-};
-
-/**
- * True if the object belongs to this rollout but has an earlier holder's fencing token. A create request cannot be
- * fenced, so one sent before a run lost its lock may arrive after the next run has claimed all objects. No run would
- * then manage the new object.
- */
-const wasCreatedByPreviousHolder = (cache: ObjectCache, ref: ObjectRef, { holder, wayBack }: FencingGuard): boolean => {
-  const object = getCachedObject(cache, ref);
-  if (object === null || object.metadata.deletionTimestamp !== undefined) return false;
-  const token = readFencingToken(object, holder);
-  return (
-    object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE &&
-    readFencingToken(object, wayBack) === wayBack.value &&
-    token !== null &&
-    token !== holder.value
-  );
-};
-
-const listRolloutCreatedRefs = (target: Target): readonly ObjectRef[] => [
-  ...listRouterCreatedRefs(target),
-  ...(target.canaryService === null ? [] : [createObjectRef(SERVICE, target.namespace, target.canaryService)]),
-  createObjectRef(DEPLOYMENT, target.namespace, target.canaryDeployment),
-  ...listPreviewObjectRefs(target),
-  ...target.companions.map(({ ref }) => ref),
-];
-
-/**
- * Builds the patch that claims an object which an earlier holder created. Past the point of no return it also removes
- * the rollback token, because rollback is never re-enabled.
- */
-const buildAdoptionPatch = (
-  cache: ObjectCache,
-  ref: ObjectRef,
-  guard: FencingGuard,
-  isCommitted: boolean,
-): WriteRequest | null => {
-  const claim = buildClaimRequest(cache, ref, [guard.holder]);
-  if (claim === null || !isCommitted || !Array.isArray(claim.body)) return claim;
-  return { ...claim, body: [...claim.body, buildRemoveOperation(buildFencingTokenPath(ref.kind, guard.wayBack))] };
-};
-
-const ADOPTING_INTENTS: readonly WriteIntent['kind'][] = ['traffic', 'restore-route', 'workload', 'unclaim'];
-
-/** Builds the claims for this rollout's objects that were created after the takeover had claimed all others. */
-const buildAdoptionRequests = (
-  { guard }: Pick<ReconcileContext, 'guard'>,
-  { plan: { target }, committedAt }: Rollout,
-  intent: WriteIntent,
-  cache: ObjectCache,
-): readonly WriteRequest[] => {
-  if (!ADOPTING_INTENTS.includes(intent.kind)) return [];
-  // At the final `unclaim` stage, only the router's objects can still be deleted, so only they are adopted.
-  const refs = intent.kind === 'unclaim' ? listRouterCreatedRefs(target) : listRolloutCreatedRefs(target);
-  return refs
-    .filter((ref) => wasCreatedByPreviousHolder(cache, ref, guard))
-    .flatMap((ref) => buildAdoptionPatch(cache, ref, guard, committedAt !== null) ?? []);
-};
-
-/**
- * Claims the objects that an earlier holder created late, so that they are updated and deleted like the rest. The Lease
- * is renewed first, which proves that the other token belongs to a predecessor and not to a successor. Returns true if
- * the objects must be read again.
- */
-const adoptLateCreatedObjects = async (
-  { cluster, store }: Pick<ReconcileContext, 'cluster' | 'store'>,
-  requests: readonly WriteRequest[],
-  { signal, isWanted }: { readonly signal: AbortSignal; readonly isWanted: () => boolean },
-): Promise<boolean> => {
-  const renewal = await store.renew(signal);
-  if (renewal.kind !== 'saved' || !isWanted()) return false;
-  const responses = await Promise.all(requests.map((request) => cluster.send(request, { dryRun: false, signal })));
-  return responses.some(({ kind }) => kind === 'ok' || kind === 'conflict');
-};
-
-// The functions below make the last check before the point of no return: whether stable can still be updated.
-
-/**
- * True if a rollback is certain to be possible still. After a commit attempt whose response was lost, or a crash during
- * the commit, it may already be disabled.
- */
-const canRollBack = (
-  { guard, workload }: ReconcileContext,
-  { plan: { target }, stage }: Rollout,
-  cache: ObjectCache,
-): boolean => {
-  const service =
-    target.canaryService === null ? [] : [createObjectRef(SERVICE, target.namespace, target.canaryService)];
-  const refs = [...service, ...target.routes, workload.canary(target)];
-  return stage.attempts === 0 && refs.every((ref) => !isRollbackDisabled(getCachedObject(cache, ref), guard));
-};
-
-/**
- * Returns why updating stable would fail, based on a fresh read and a dry run. Returns null if no problem is found, or
- * if a rollback is not possible any more. With `until: promotion`, the user updates stable, so nothing is checked.
- */
-const findStableUpdateBlocker = async (
-  context: ReconcileContext,
-  rollout: Rollout,
-  cache: ObjectCache,
-  signal: AbortSignal,
-): Promise<string | null> => {
-  const { workload, guard, cluster } = context;
-  const { target } = rollout.plan;
-  if (workload.cannotUpdate === undefined || shouldPauseAtPromotion(rollout) || !canRollBack(context, rollout, cache))
-    return null;
-  const blocker = workload.cannotUpdate(cache, target, guard);
-  if (blocker !== null) return blocker;
-  if (!isStableOnOldVersion(rollout.plan, workload.observe(cache, target).stable))
-    return 'its pod template was changed';
-  const planned = workload.plan(cache, target, { kind: 'update-stable' }, guard);
-  if (!planned.ok) return planned.problem;
-  const responses = await Promise.all(planned.value.map((request) => cluster.send(request, { dryRun: true, signal })));
-  const refusal = responses.find(({ kind }) => kind === 'forbidden' || kind === 'invalid');
-  return refusal === undefined || refusal.kind === 'ok'
-    ? null
-    : `the server-side dry run was rejected: ${refusal.message}`;
 };

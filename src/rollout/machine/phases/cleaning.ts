@@ -1,4 +1,4 @@
-import type { Rollout, StageName, WorkloadStage } from '../../../model/rollout.ts';
+import type { Rollout, WorkloadStage } from '../../../model/rollout.ts';
 import { getWorkloadKind } from '../../../model/workload-kind.ts';
 import { cleanUpApplicationStage, finishApplicationStage } from './application.ts';
 import {
@@ -12,7 +12,7 @@ import {
   willCanaryBecomeStable,
 } from './stage-definition.ts';
 
-const describeRouteRestoreWait = (rollout: Parameters<StageDefinition['applies']>[0]): string | null => {
+const describeRouteRestoreWait = (rollout: Rollout): string | null => {
   const writeWait = describeWriteWait(rollout);
   if (writeWait !== null) return writeWait;
   if (findFreshObservation(rollout)?.restored !== true) return 'the route to be restored';
@@ -21,7 +21,7 @@ const describeRouteRestoreWait = (rollout: Parameters<StageDefinition['applies']
   return willCanaryBecomeStable(rollout) ? describeRouterStatusWait(rollout) : null;
 };
 
-const describeCanaryDeletionWait = (rollout: Parameters<StageDefinition['applies']>[0]): string | null => {
+const describeCanaryDeletionWait = (rollout: Rollout): string | null => {
   const writeWait = describeWriteWait(rollout);
   if (writeWait !== null) return writeWait;
   const observation = findFreshObservation(rollout);
@@ -89,7 +89,3 @@ export const cleanupStages: readonly StageDefinition[] = [
   cleanUpApplicationStage,
   defineStage('unclaim', 'promote-failed', { intent: () => ({ kind: 'unclaim' }), onFailure: 'go-on' }),
 ];
-
-/** True for the stages that run once all traffic is in its final place, and that only remove what the rollout added. */
-export const isCleanupStage = (name: StageName): boolean =>
-  name === 'drain' || cleanupStages.some((definition) => definition.name === name);

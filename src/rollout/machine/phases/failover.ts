@@ -1,8 +1,9 @@
 // Failover past the point of no return: if one version has traffic but no pods, and the other has pods, all traffic
 // moves to the other.
 
-import type { Rollout, StageName, VersionStatus } from '../../../model/rollout.ts';
+import type { Rollout, VersionStatus } from '../../../model/rollout.ts';
 import { countServingPods, findReadyStableRequirement } from '../../../model/serving.ts';
+import { hasStageFlag } from '../../../model/stage-flags.ts';
 import { ALL_TRAFFIC } from '../../../util/units.ts';
 import { isStableUpdatedInPlace } from './in-place.ts';
 import {
@@ -24,33 +25,23 @@ type VersionStatuses = Readonly<Record<'stable' | 'canary', VersionStatus | null
 export const findNeededFailover = (rollout: Rollout, versions: VersionStatuses): Failover | null => {
   if (rollout.committedAt === null || !rollout.plan.abilities.allTraffic || willCanaryBecomeStable(rollout))
     return null;
-  const [weight, stablePods, canaryPods] = [
-    rollout.traffic.wanted.canary,
-    countServingPods(versions.stable),
-    countServingPods(versions.canary),
-  ];
+  const weight = rollout.traffic.wanted.canary;
+  const stablePods = countServingPods(versions.stable);
+  const canaryPods = countServingPods(versions.canary);
   if (weight > 0 && canaryPods === 0 && stablePods > 0) return 'without-canary';
   return weight < ALL_TRAFFIC && stablePods === 0 && canaryPods > 0 ? 'without-stable' : null;
 };
 
-/** The stages that wait for stable, which can take minutes. The other stages check their own traffic. */
-const STAGES_AWAITING_STABLE: readonly StageName[] = ['read-stable', 'await-stable', 'stable-ready', 'revert-stable'];
-
 export const findFailoverDuringStableWait = (rollout: Rollout): Failover | null => {
   const { observation, stage, plan } = rollout;
-  const failover =
-    observation !== null && STAGES_AWAITING_STABLE.includes(stage.name)
-      ? findNeededFailover(rollout, observation)
-      : null;
+  if (observation === null || !hasStageFlag(stage, 'mayFailOver')) return null;
+  const failover = findNeededFailover(rollout, observation);
   // If an in-place update leaves stable without pods, that is handled as a failure instead: the canary is scaled up,
   // and the rollout halts.
-  return failover === 'without-stable' && stage.name === 'stable-ready' && isStableUpdatedInPlace(plan)
-    ? null
-    : failover;
+  if (failover === 'without-stable' && hasStageFlag(stage, 'awaitsUpdatedStable') && isStableUpdatedInPlace(plan))
+    return null;
+  return failover;
 };
-
-export const isFailoverStage = (name: StageName): name is Failover =>
-  name === 'without-canary' || name === 'without-stable';
 
 export const formatFailoverWarning = (
   { plan }: Rollout,

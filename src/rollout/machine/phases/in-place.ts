@@ -2,6 +2,7 @@ import type { Plan } from '../../../model/plan.ts';
 import type { Reason } from '../../../model/reason.ts';
 import type { Rollout, VersionStatus } from '../../../model/rollout.ts';
 import { countServingPods } from '../../../model/serving.ts';
+import { hasStageFlag } from '../../../model/stage-flags.ts';
 import { ALL_TRAFFIC, type BasisPoints } from '../../../util/units.ts';
 import { getReplicasForFullLoad } from '../sizing.ts';
 
@@ -14,7 +15,7 @@ export const isStableUpdatedInPlace = ({ abilities, promoteAt }: Plan): boolean 
  * its last share), and the user updates stable.
  */
 export const shouldPauseAtPromotion = ({ plan, untilReached, stage }: Rollout): boolean =>
-  plan.conduct.until?.kind === 'promotion' && !untilReached && stage.name === 'commit';
+  plan.conduct.until?.kind === 'promotion' && !untilReached && hasStageFlag(stage, 'isPointOfNoReturn');
 
 /** True if the job ended at `until: promotion`, and no `promote` command has made the action update stable since. */
 export const isStableDeployedByUser = ({ plan, untilReached, skipsSteps }: Rollout): boolean =>
@@ -75,8 +76,8 @@ export const isUpdatedStableAtFault = (rollout: Rollout, reason: Reason | null):
  * True if the canary must scale up after a failed in-place update, because it has or should get more traffic than its
  * pods can serve.
  */
-export const needsMoreCanaryPods = (rollout: Rollout): boolean =>
-  isStableUpdatedInPlace(rollout.plan) &&
-  (rollout.traffic.wanted.canary < ALL_TRAFFIC
-    ? isUpdatedStableAtFault(rollout, rollout.reason)
-    : (rollout.observation?.canary?.replicas ?? 0) < getFullCanaryReplicas(rollout));
+export const needsMoreCanaryPods = (rollout: Rollout): boolean => {
+  if (!isStableUpdatedInPlace(rollout.plan)) return false;
+  if (rollout.traffic.wanted.canary < ALL_TRAFFIC) return isUpdatedStableAtFault(rollout, rollout.reason);
+  return (rollout.observation?.canary?.replicas ?? 0) < getFullCanaryReplicas(rollout);
+};

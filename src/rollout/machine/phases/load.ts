@@ -6,6 +6,7 @@ import { formatLoadMetricName, formatLoadRequest, LOAD_ROUND_MS, type LoadRound 
 import type { Plan, PlannedStep } from '../../../model/plan.ts';
 import type { Reason } from '../../../model/reason.ts';
 import type { Rollout } from '../../../model/rollout.ts';
+import { hasStageFlag } from '../../../model/stage-flags.ts';
 import { formatDuration } from '../../../util/format.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../util/units.ts';
 import { defineStage, type StageDefinition } from './stage-definition.ts';
@@ -60,7 +61,8 @@ export const recordLoadRounds = (rollout: Rollout, rounds: readonly LoadRound[])
   const { load: plannedLoad, judgement } = rollout.plan;
   if (plannedLoad === undefined || !shouldSendLoad(rollout)) return rollout;
   const scope = { load: plannedLoad, judgement, step: rollout.step };
-  const load = rounds.reduce((state, round) => applyLoadRound(state, round, scope), rollout.load ?? INITIAL_LOAD_STATE);
+  let load = rollout.load ?? INITIAL_LOAD_STATE;
+  for (const round of rounds) load = applyLoadRound(load, round, scope);
   const { failure } = load;
   if (judgement.mode !== 'dry-run' || failure === null || rollout.load?.failure != null) return { ...rollout, load };
   const warning = `Dry run, would have rolled back. ${formatLoadMetricName(failure.signal)}: ${failure.explanation}`;
@@ -76,7 +78,8 @@ export const describeFirstLoadAnalysisWait = ({ plan, load = INITIAL_LOAD_STATE 
   if (load.rounds < plan.load.rounds) return appendErrorDetail('the analysis under `load`', load.trouble);
   if (plan.judgement.mode === 'dry-run') return null;
   const index = load.requests.findIndex(({ errors: { subject } }) => subject.failures === subject.requests);
-  const [request, error] = [plan.load.requests[index], load.requests[index]?.lastError ?? null];
+  const request = plan.load.requests[index];
+  const error = load.requests[index]?.lastError ?? null;
   if (request !== undefined)
     return appendErrorDetail(`a successful response of the canary to ${formatLoadRequest(request)}`, error);
   const { requests, failures } = sumLoadCounts(load, 'errors').canary;
@@ -110,16 +113,18 @@ export const checkLoadFailure = (rollout: Rollout, now: Ms): Reason | null => {
     const metric = formatLoadMetricName(load.failure.signal);
     return { code: 'metric-failed', metric, text: `${metric}: ${load.failure.explanation}` };
   }
-  const isDue = stage.name === 'load' || (stage.name === 'bake' && stage.heldMs >= (plan.steps[step]?.intervalMs ?? 0));
+  const isDue =
+    stage.name === 'load' || (hasStageFlag(stage, 'holdsStep') && stage.heldMs >= (plan.steps[step]?.intervalMs ?? 0));
   if (!isDue) return null;
   const since =
     describeFirstLoadAnalysisWait(rollout) === null
       ? Math.max(stage.countedUntil, load.answeredAt ?? 0)
       : stage.countedUntil + getFirstLoadAnalysisMs(plan);
-  const loadWait =
-    now - since < plan.timings.noDataMs ? null : describeLoadWait(rollout, Number.NEGATIVE_INFINITY, now);
+  if (now - since < plan.timings.noDataMs) return null;
+  const loadWait = describeLoadWait(rollout, Number.NEGATIVE_INFINITY, now);
+  if (loadWait === null) return null;
   const text = `Timed out after ${formatDuration(now - since)} waiting for ${loadWait}`;
-  return loadWait === null ? null : { code: 'metric-no-data', metric: formatLoadMetricName('errors'), text };
+  return { code: 'metric-no-data', metric: formatLoadMetricName('errors'), text };
 };
 
 const getFirstLoadAnalysisMs = ({ load, judgement }: Plan): Ms =>
