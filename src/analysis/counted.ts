@@ -2,6 +2,7 @@ import { getNextBucketBoundary, type TimeBuckets } from '../model/buckets.ts';
 import { addRouteCounts, type ScrapeReading } from '../model/readings.ts';
 import type { MetricState, Rollout } from '../model/rollout.ts';
 import type { Sample } from '../model/sample.ts';
+import { hasStageFlag } from '../model/stage-flags.ts';
 import { getWorkloadKind } from '../model/workload-kind.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../util/units.ts';
 import { isVersionWithoutUsers, withoutDuplicateScrapes } from './baseline.ts';
@@ -295,13 +296,14 @@ const mergeFailuresByPod = (
  */
 const getCountingStartTime = (rollout: Rollout, { cursors, sampledAt }: MetricState): Ms => {
   const isResumed = Object.keys(cursors).length === 0 && sampledAt !== null;
-  const countsFromStepStart = rollout.stage.name === 'bake' || (isResumed && isStepWeightStillApplied(rollout));
+  const countsFromStepStart =
+    hasStageFlag(rollout.stage, 'holdsStep') || (isResumed && isStepWeightStillApplied(rollout));
   const since = countsFromStepStart ? getStepStartTime(rollout) : rollout.stage.since;
   return isResumed ? Math.max(since, sampledAt) : since;
 };
 
 const isStepWeightStillApplied = ({ phase, stage }: Rollout): boolean =>
-  phase === 'progressing' || stage.name === 'capacity' || stage.name === 'all-traffic';
+  phase === 'progressing' || hasStageFlag(stage, 'followsLastStep');
 
 const getStepStartTime = (rollout: Rollout): Ms => rollout.steps.at(-1)?.startedAt ?? rollout.stage.since;
 

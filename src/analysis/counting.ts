@@ -9,6 +9,7 @@ import {
 import type { MetricState, RequestCounts, Rollout, SuspectedCounterReset, VersionStatus } from '../model/rollout.ts';
 import { parseSeriesLabels, type Sample, type Series } from '../model/sample.ts';
 import { isSignalEnabled, type Signals } from '../model/signals.ts';
+import { hasStageFlag } from '../model/stage-flags.ts';
 import { isHttpStatusOrZero } from '../promql/statuses.ts';
 import type { Ms, VersionRole } from '../util/units.ts';
 import { MAX_SCRAPE_INTERVALS_APART } from './alignment.ts';
@@ -534,10 +535,9 @@ interface StableUpdateWindow {
 export const findStableUpdateWindow = (rollout: Rollout, arm: VersionRole): StableUpdateWindow | null => {
   const { committedAt, stage, plan } = rollout;
   if (arm !== 'stable' || committedAt === null || getVersionUnderTest(rollout) !== 'stable') return null;
-  if (stage.name === 'read-stable' || stage.name === 'await-stable')
-    return { from: committedAt, to: Number.POSITIVE_INFINITY };
+  if (hasStageFlag(stage, 'awaitsUserDeploy')) return { from: committedAt, to: Number.POSITIVE_INFINITY };
   // The `return-some` stage lasts two scrapes. Without a router, that stage does not exist.
   const isFirstStageAfterUpdate =
-    stage.name === 'return-some' || !plan.abilities.allTraffic || plan.target.selectors !== undefined;
+    hasStageFlag(stage, 'isFirstTrafficReturn') || !plan.abilities.allTraffic || plan.target.selectors !== undefined;
   return isFirstStageAfterUpdate ? { from: committedAt, to: stage.since } : null;
 };

@@ -1,6 +1,7 @@
 import { findPlaceholders } from '../model/placeholders.ts';
 import type { MetricVerdict, Rollout } from '../model/rollout.ts';
 import type { MeasuredSpec } from '../model/spec.ts';
+import { hasStageFlag } from '../model/stage-flags.ts';
 import { listExpressionSelectors, parsePromql } from '../promql/expression.ts';
 import { classifyQueryLookback } from '../promql/ranges.ts';
 import { formatNumber } from '../util/format.ts';
@@ -162,7 +163,7 @@ const explainOldVersionInQuery = (
   if (lookback === 'range' || isRecorded)
     return 'the query range still includes the old version, which was outside the thresholds. Use `[{{window}}]` as the range to avoid this wait';
   const areOldPodsTerminating =
-    stage.name === 'return-some' && now - stage.since < TERMINATION_GRACE_MS + getMinRateWindowMs(plan);
+    hasStageFlag(stage, 'isFirstTrafficReturn') && now - stage.since < TERMINATION_GRACE_MS + getMinRateWindowMs(plan);
   return lookback === 'nothing' && areOldPodsTerminating
     ? 'the metrics provider may still report pods of the old version, which was outside the thresholds'
     : null;

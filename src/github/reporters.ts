@@ -7,6 +7,7 @@ import type { RunOutcome } from '../model/outcome.ts';
 import type { RunInfo } from '../model/plan.ts';
 import type { Rollout } from '../model/rollout.ts';
 import type { Spec } from '../model/spec.ts';
+import { hasStageFlag } from '../model/stage-flags.ts';
 import type { Reporter } from '../ports/reporter.ts';
 import { type ReportOptions, renderJobSummary } from '../report/comment.ts';
 import { formatOtherClusterWarning, type OtherClusterReport } from '../report/other-cluster.ts';
@@ -41,7 +42,7 @@ const buildProgressKey = ({ phase, step, waits, workflows = [] }: Rollout): stri
  * run to link to.
  */
 const isRolloutStateShortLived = ({ phase, stage, workflows = [] }: Rollout): boolean =>
-  (phase === 'progressing' && stage.name !== 'bake') ||
+  (phase === 'progressing' && !hasStageFlag(stage, 'holdsStep')) ||
   workflows.some((workflow) => workflow.state === 'asked' && workflow.why === null && !isJobCheck(workflow));
 
 /**

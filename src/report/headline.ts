@@ -7,14 +7,13 @@ import type { FirstRelease, PlanDetails, RunOutcome } from '../model/outcome.ts'
 import type { Plan } from '../model/plan.ts';
 import { PODS_METRIC_NAME } from '../model/pod-health.ts';
 import type { Reason } from '../model/reason.ts';
-import type { Rollout, StageName, StepMetric, Wait } from '../model/rollout.ts';
+import type { Rollout, StepMetric, Wait } from '../model/rollout.ts';
 import { isStableUpdatedUnderTraffic } from '../model/serving.ts';
 import type { PresetFailureCause } from '../model/signals.ts';
 import type { MetricSpec } from '../model/spec.ts';
+import { hasStageFlag } from '../model/stage-flags.ts';
 import { formatAllTrafficPhrase } from '../rollout/machine/bypass-traffic.ts';
 import { findCanaryStartError } from '../rollout/machine/describe-pods.ts';
-import { isHelmHandoverStage } from '../rollout/machine/phases/application.ts';
-import { isFallbackToCanaryStage } from '../rollout/machine/phases/promoting.ts';
 import { formatDuration, formatWeight } from '../util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../util/units.ts';
 import { describeControllerStatus } from './controllers/describe.ts';
@@ -269,11 +268,6 @@ const areAllMetricsPassing = (rollout: Rollout): boolean => {
   return isAnalysed && metrics.length > 0 && metrics.every(({ verdict }) => verdict === 'pass');
 };
 
-const STABLE_UPDATE_STAGES: ReadonlySet<StageName> = new Set(['update-stable', 'without-canary', 'stable-ready']);
-const RETURN_STAGES: ReadonlySet<StageName> = new Set(['return-some', 'return-all']);
-
-const AWAITING_STABLE_STAGES: ReadonlySet<StageName> = new Set(['read-stable', 'await-stable']);
-
 const describeCanaryShare = (rollout: Rollout): InlineText => {
   const outage = summariseStableOutage(rollout);
   if (outage !== null) return inlineText`${outage}; `;
@@ -283,13 +277,15 @@ const describeCanaryShare = (rollout: Rollout): InlineText => {
 
 const describePromotionStage = (rollout: Rollout): InlineText => {
   const shareText = describeCanaryShare(rollout);
-  const { name } = rollout.stage;
-  if (isHelmHandoverStage(name)) return inlineText`${shareText}returning traffic to stable before Helm runs`;
-  if (AWAITING_STABLE_STAGES.has(name)) return inlineText`${shareText}waiting for stable to run the analysed image`;
-  if (STABLE_UPDATE_STAGES.has(name)) return inlineText`${shareText}updating stable`;
-  if (isFallbackToCanaryStage(name))
+  const { stage } = rollout;
+  if (hasStageFlag(stage, 'isHelmHandover'))
+    return inlineText`${shareText}returning traffic to stable before Helm runs`;
+  if (hasStageFlag(stage, 'awaitsUserDeploy'))
+    return inlineText`${shareText}waiting for stable to run the analysed image`;
+  if (hasStageFlag(stage, 'isReportedAsStableUpdate')) return inlineText`${shareText}updating stable`;
+  if (hasStageFlag(stage, 'isFallbackToCanary'))
     return inlineText`${shareText}halting; the canary keeps the traffic that it can serve`;
-  if (RETURN_STAGES.has(name)) return inlineText`${shareText}shifting traffic to the updated stable`;
+  if (hasStageFlag(stage, 'isTrafficReturn')) return inlineText`${shareText}shifting traffic to the updated stable`;
   if (rollout.committedAt === null) return inlineText`${shareText}preparing to update stable`;
   return inlineText`${shareText}cleaning up`;
 };

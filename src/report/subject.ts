@@ -1,10 +1,12 @@
 // Derives the names, versions and traffic share of the release that a report describes.
+
 import { hasMovingTag, isSameImage } from '../kube/objects/image-name.ts';
 import { getApiGroup, type ObjectRef } from '../kube/objects/objects.ts';
 import type { RunOutcome } from '../model/outcome.ts';
 import type { ContainerImage, Plan, PlannedStep, Target } from '../model/plan.ts';
 import type { Rollout, StepMetric, StepRecord, Wait } from '../model/rollout.ts';
 import type { MetricSpec } from '../model/spec.ts';
+import { hasStageFlag } from '../model/stage-flags.ts';
 import type { VerificationLevel } from '../model/traffic.ts';
 import { isStableOnOldVersion } from '../rollout/machine/phases/in-place.ts';
 import { formatWeight } from '../util/format.ts';
@@ -152,7 +154,7 @@ export const isTrafficConfirmedOnStable = ({ phase, stage, traffic, undoes }: Ro
   (undoes && phase === 'rolled-back') ||
   (traffic.wayBackDoneAt !== null &&
     traffic.verified?.canary === 0 &&
-    (phase === 'rolled-back' || stage.name !== 'way-back' || stage.verifiedAt !== null));
+    (phase === 'rolled-back' || !hasStageFlag(stage, 'rollsBackTraffic') || stage.verifiedAt !== null));
 
 const WAITS_BY_URGENCY: readonly Wait['kind'][] = ['paused', 'approval', 'no-data', 'evidence'];
 export const findMostUrgentWait = (waits: readonly Wait[]): Wait | null =>

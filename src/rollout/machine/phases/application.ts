@@ -102,8 +102,6 @@ export const helmHandoverStages: readonly StageDefinition[] = [
   }),
 ];
 
-export const isHelmHandoverStage = (name: StageName): boolean => hasStageFlag({ name }, 'isHelmHandover');
-
 /**
  * True during the Helm upgrade and the stages that prepare it. They are not interrupted, because that would leave the
  * Helm release pending or failed.

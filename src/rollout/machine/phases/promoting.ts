@@ -1,9 +1,8 @@
 import { getMaxBucketWaitPerStep } from '../../../analysis/providers/planned-buckets.ts';
 import { computeMinStepDuration } from '../../../analysis/query-windows.ts';
 import type { Plan } from '../../../model/plan.ts';
-import type { Rollout, StageName, WorkloadStage } from '../../../model/rollout.ts';
+import type { Rollout, WorkloadStage } from '../../../model/rollout.ts';
 import { isRouteOwnedByHelm, isStableUpdatedUnderTraffic } from '../../../model/serving.ts';
-import { hasStageFlag } from '../../../model/stage-flags.ts';
 import type { Traffic } from '../../../model/traffic.ts';
 import { ALL_TRAFFIC, type Ms } from '../../../util/units.ts';
 import { describeDrainWait } from '../drain.ts';
@@ -245,5 +244,3 @@ export const fallbackToCanaryStages: readonly StageDefinition[] = [
     onFailure: 'halt',
   }),
 ];
-
-export const isFallbackToCanaryStage = (name: StageName): boolean => hasStageFlag({ name }, 'isFallbackToCanary');
