@@ -5,8 +5,8 @@ import type { MetricsProvider, ProviderCheckResult } from '../ports/metrics-prov
 import { formatQueryLocation } from '../rules/metrics/message-format.ts';
 import type { Ms } from '../util/units.ts';
 import type { MetricDiscovery } from './scrape/check.ts';
-import { SCRAPE_ROUND_INTERVAL_MS } from './scrape/check.ts';
 import { buildNeedsPrometheusFinding, isCounterQuery, type PodSource } from './scrape/index.ts';
+import { SCRAPE_ROUND_INTERVAL_MS } from './scrape/rounds.ts';
 
 // Combines direct pod scrapes and Prometheus into one metrics provider.
 

@@ -13,7 +13,8 @@ import { withMissingLabelDetection } from './prometheus/lost-labels.ts';
 import { MAX_SCRAPE_BYTES_PER_SECOND } from './scrape/budget.ts';
 import { createAppPodScraper, createRouterPodScraper } from './scrape/index.ts';
 import { METRICS_VENDORS } from './vendors/index.ts';
-import { createVendorProvider, routeQueriesToVendor } from './vendors/source.ts';
+import { routeQueriesToVendor } from './vendors/routing.ts';
+import { createVendorProvider } from './vendors/source.ts';
 import { LIST_TARGET_GROUP_BINDINGS_PERMISSION } from './vendors/target-groups.ts';
 
 /** Lists the metrics providers by input name, for documentation tables and error messages. */

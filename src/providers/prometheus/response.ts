@@ -157,3 +157,6 @@ export const parsePrometheusNumber = (text: string): number => {
       return Number(text);
   }
 };
+
+export const isEmptyQueryResult = (response: PrometheusQueryResult | undefined): boolean =>
+  response?.ok === true && response.value.series.length === 0;

@@ -3,7 +3,7 @@ import { type CompiledSelector, compileSelector, toHistogramSumSelector } from '
 import { type Ms, ok, problem, type Result } from '../../util/units.ts';
 import type { ExpositionSample } from '../exposition.ts';
 import { createInvalidMetricSample, createNoDataSample } from '../samples.ts';
-import type { PodMetricsEndpoint } from './read-pod.ts';
+import type { PodMetricsEndpoint } from './endpoint.ts';
 import type { PodScrape } from './rounds.ts';
 
 /** A query that a direct scrape can serve: request and failure counters, or a latency histogram. */

@@ -17,23 +17,23 @@ import { formatQueryLocation } from '../../rules/metrics/message-format.ts';
 import type { Ms } from '../../util/units.ts';
 import { createErrorSample, createInvalidMetricSample, createNoDataSample } from '../samples.ts';
 import { createScrapeByteBudget, MAX_SCRAPE_BYTES_PER_SECOND } from './budget.ts';
-import {
-  checkScrapeRound,
-  computePodScrapeInterval,
-  describeUnresponsivePods,
-  discoverMetricOnPods,
-  type MetricDiscovery,
-  SCRAPE_ROUND_INTERVAL_MS,
-} from './check.ts';
+import { discoverMetricOnPods, type MetricDiscovery } from './check.ts';
+import { checkScrapeRound, describeUnresponsivePods } from './check-round.ts';
 import {
   type CounterQuery,
   createCachingSelectorCompiler,
   createScrapedCounterTracker,
   type ScrapedCounterTracker,
 } from './counters.ts';
-import type { ScrapeEndpointSpec } from './read-pod.ts';
+import type { ScrapeEndpointSpec } from './endpoint.ts';
 import { createPodReader } from './read-pod.ts';
-import { createScrapeScheduler, type ScrapeRound, type ScrapeScheduler } from './rounds.ts';
+import {
+  computePodScrapeInterval,
+  createScrapeScheduler,
+  SCRAPE_ROUND_INTERVAL_MS,
+  type ScrapeRound,
+  type ScrapeScheduler,
+} from './rounds.ts';
 
 export type ScrapeOptions = Pick<PodSourceOptions, 'http' | 'clock' | 'roundMs'> & {
   readonly cluster: Pick<Cluster, 'list' | 'read' | 'podProxy'>;

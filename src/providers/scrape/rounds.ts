@@ -4,15 +4,13 @@ import type { CallProblem, CallResult } from '../../ports/cluster.ts';
 import type { Ms } from '../../util/units.ts';
 import type { ExpositionSample } from '../exposition.ts';
 import type { ScrapeByteBudget } from './budget.ts';
+import type { PodMetricsEndpoint, ScrapeEndpointSpec } from './endpoint.ts';
+import { hasPodTerminated, resolvePodMetricsEndpoint } from './endpoint.ts';
 import type { PodReader, PodScrapeError } from './read-pod.ts';
-import {
-  hasPodTerminated,
-  type PodMetricsEndpoint,
-  resolvePodMetricsEndpoint,
-  type ScrapeEndpointSpec,
-} from './read-pod.ts';
 
 export const MAX_PODS_PER_ROUND = 10;
+/** The time between two scrapes of a pod, if all pods fit into one round. */
+export const SCRAPE_ROUND_INTERVAL_MS: Ms = 1_000;
 /**
  * Polls closer together than this share one scrape round. It is slightly under a second, to allow for timers that fire
  * early.
@@ -173,4 +171,14 @@ const scrapeLongestWaitingPods = async (
     silent: results.filter((result) => 'problem' in result),
     postponed: waiting.length - withinBudget.length,
   };
+};
+
+/** Returns the time needed to scrape every pod once, or null if no pod was scraped. */
+export const computePodScrapeInterval = (rounds: readonly ScrapeRound[]): Ms | null => {
+  const intervals = rounds.flatMap((round) =>
+    round.kind === 'read' && round.readings.length > 0
+      ? [SCRAPE_ROUND_INTERVAL_MS * Math.ceil(round.pods / MAX_PODS_PER_ROUND)]
+      : [],
+  );
+  return intervals.length === 0 ? null : Math.max(...intervals);
 };

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { createListRef, POD } from '../../../../src/kube/objects/objects.ts';
 import type { PrometheusQueryResult } from '../../../../src/providers/prometheus/response.ts';
-import { sampleExpressionCounters } from '../../../../src/providers/prometheus/sample.ts';
+import { sampleExpressionCounters } from '../../../../src/providers/prometheus/sample-expression.ts';
 
 const { signal } = new AbortController();
 const span = { from: 0, to: 10_000, signal };

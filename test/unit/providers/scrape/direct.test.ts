@@ -4,11 +4,9 @@ import type { KubeObject } from '../../../../src/kube/objects/objects.ts';
 import type { Series } from '../../../../src/model/sample.ts';
 import type { MetricsProvider } from '../../../../src/ports/metrics-provider.ts';
 import { doesScrapeMatchPrometheus } from '../../../../src/providers/scrape/direct/agreement.ts';
-import {
-  chooseDirectScrapeMetrics,
-  createSampleMerger,
-  findMetricsEndpointCandidates,
-} from '../../../../src/providers/scrape/direct/index.ts';
+import { findMetricsEndpointCandidates } from '../../../../src/providers/scrape/direct/candidates.ts';
+import { createSampleMerger } from '../../../../src/providers/scrape/direct/merge.ts';
+import { chooseDirectScrapeMetrics } from '../../../../src/providers/scrape/direct/probe.ts';
 import type { CounterSample } from '../../../../src/providers/scrape/direct/series-pairing.ts';
 import {
   buildPodCounterQuery,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { hasPodTerminated, resolvePodMetricsEndpoint } from '../../../../src/providers/scrape/read-pod.ts';
+import { hasPodTerminated, resolvePodMetricsEndpoint } from '../../../../src/providers/scrape/endpoint.ts';
 import { buildScrapedPod } from '../pods.ts';
 
 const PORT_SPEC = { kind: 'port', port: '9102', path: '/metrics' } as const;

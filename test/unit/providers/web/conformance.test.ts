@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http';
 import type { MetricEndpoint } from '../../../../src/model/endpoint.ts';
-import { createEndpointMetricsProvider } from '../../../../src/providers/web/index.ts';
+import { createEndpointMetricsProvider } from '../../../../src/providers/web/provider.ts';
 import { defineSingleValueProviderConformanceTests } from '../../../conformance/metric-source.ts';
 import {
   POLL_TO,

@@ -1,6 +1,6 @@
 import type { ServerResponse } from 'node:http';
 import { createClusterClient } from '../../../../src/kube/client/cluster.ts';
-import type { EndpointOptions } from '../../../../src/providers/web/index.ts';
+import type { EndpointOptions } from '../../../../src/providers/web/provider.ts';
 import { createHttpClient } from '../../../../src/system/http/http.ts';
 import { POLL_TO } from '../../../conformance/metric-source-subject.ts';
 import { startTestHttpServer } from '../../system/http/server.ts';

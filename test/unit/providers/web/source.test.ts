@@ -2,7 +2,7 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { createListRef, POD } from '../../../../src/kube/objects/objects.ts';
 import { bindEndpointQuery, bindUrlPlaceholders } from '../../../../src/model/endpoint-placeholders.ts';
 import type { BoundQuery } from '../../../../src/model/sample.ts';
-import { createEndpointMetricsProvider } from '../../../../src/providers/web/index.ts';
+import { createEndpointMetricsProvider } from '../../../../src/providers/web/provider.ts';
 import { parseJsonPath, readNumbersAtPath } from '../../../../src/util/json-path.ts';
 import { POLL_TO } from '../../../conformance/metric-source-subject.ts';
 import { startEndpointServer, WEB_ENDPOINT_SECRET } from './served.ts';

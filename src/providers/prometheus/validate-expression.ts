@@ -1,0 +1,333 @@
+// Runs the pre-flight checks of a `query` metric, whose PromQL expression must return one value for stable.
+
+import type { Finding } from '../../findings/finding.ts';
+import { createFinding } from '../../findings/finding.ts';
+import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
+import type { BoundQuery } from '../../model/sample.ts';
+import { findShortestRange } from '../../promql/ranges.ts';
+import type { CompiledSelector, LabelledSeries, SelectorText } from '../../promql/selectors.ts';
+import { buildRangeQuery, compileSelector, listQuerySelectors, listScalarArguments } from '../../promql/selectors.ts';
+import { selectsServerErrors } from '../../promql/statuses.ts';
+import { toleratesEmptySelector, zeroFillErrorSeries } from '../../promql/zero-fill.ts';
+import type { SelectorDiagnosis } from '../../rules/metrics/empty-selector.ts';
+import {
+  checkEmptySelector,
+  EMPTY_DIAGNOSIS,
+  isErrorFinding,
+  mergeDiagnoses,
+} from '../../rules/metrics/empty-selector.ts';
+import {
+  checkMatcherExcludesFailures,
+  checkMatcherExcludesSuccesses,
+} from '../../rules/metrics/ineffective-matcher.ts';
+import { formatMetricCodeSpan, formatQueryLocation } from '../../rules/metrics/message-format.ts';
+import { suggestQueryAggregation } from '../../rules/metrics/several-series.ts';
+import type { QueryCheckResult } from './findings.ts';
+import {
+  buildFailedQueryCheck,
+  buildQueryNoDataFinding,
+  explainEmptySelector,
+  PREFLIGHT_QUERY_RANGE,
+} from './findings.ts';
+import type { PrometheusQueryResult, RunQuery } from './response.ts';
+import { isEmptyQueryResult, RANGE_VECTOR_MESSAGE } from './response.ts';
+import type { MeasuredQuery } from './sample-expression.ts';
+import { sampleZeroSuccessRatio } from './sample-expression.ts';
+import { estimateScrapeInterval } from './scrape-interval.ts';
+import { deduplicateReplicaSeries } from './series.ts';
+import { createPrometheusSeriesIndex } from './series-index.ts';
+
+export const checkExpressionQuery = async (
+  runQuery: RunQuery,
+  query: MeasuredQuery,
+  signal: AbortSignal,
+): Promise<QueryCheckResult> => {
+  const selectors = listQuerySelectors(query.query);
+  const [response, ...raw] = await Promise.all([
+    runQueryWithZeroFill(runQuery, query.query, signal),
+    ...selectors.map((selector) => runQuery(buildRangeQuery(selector.text, PREFLIGHT_QUERY_RANGE), null, signal)),
+  ]);
+  if (!response.ok) return buildFailedQueryCheck(query, response.problem);
+  const { type } = response.value;
+  if (type === 'matrix')
+    return buildFailedQueryCheck(query, { code: 'metric-invalid', message: RANGE_VECTOR_MESSAGE, retryAfterMs: null });
+  const rawSeries = raw.flatMap((rawResult) => (rawResult.ok ? rawResult.value.series : []));
+  const series = deduplicateReplicaSeries(response.value.series, query.replicaLabels);
+  if (series.length > 1) return { findings: [buildSeveralSeriesFinding(query, series)], raw: rawSeries };
+  const value = series[0]?.points[0]?.[1];
+  const emptySelectors = selectors.filter((_, index) => isEmptyQueryResult(raw[index]));
+  if (value !== undefined) {
+    const hiddenDiagnosis =
+      emptySelectors.length === 0
+        ? EMPTY_DIAGNOSIS
+        : await checkHiddenEmptySelectors(runQuery, query, emptySelectors, signal);
+    const seriesBySelector = raw.map((rawResult) => (rawResult.ok ? rawResult.value.series : []));
+    const failures = checkFailureOnlySelectors(
+      query,
+      selectors.map((selector, index) => ({ selector, found: seriesBySelector[index] ?? [] })),
+    );
+    const matcherChecks =
+      value > (query.limits?.max ?? value)
+        ? [checkMatcherExcludesFailures, checkMatcherExcludesSuccesses]
+        : [checkMatcherExcludesFailures];
+    const matcherFindings = selectors.flatMap(({ text }, index) =>
+      matcherChecks.flatMap((checkMatchers) =>
+        checkMatchers(formatQueryLocation(query), text, seriesBySelector[index] ?? []),
+      ),
+    );
+    const valueFindings = Number.isFinite(value)
+      ? [...checkStableWithinThreshold(query, value), ...checkMaxIncreaseHasBaseline(query, value)]
+      : [(await findScalarWithSeveralSeries(runQuery, query, signal)) ?? buildQueryNanFinding(query, value)];
+    return {
+      ...hiddenDiagnosis,
+      findings: [...valueFindings, ...hiddenDiagnosis.findings, ...failures, ...matcherFindings],
+      raw: rawSeries,
+    };
+  }
+  const explanations = await Promise.all(
+    emptySelectors.map((selector) => explainEmptySelector(runQuery, query, selector, signal)),
+  );
+  const message = 'The query has no data for stable.';
+  if (explanations.length > 0)
+    return {
+      findings: [
+        await addNoSuccessesExplanation(runQuery, query, buildQueryNoDataFinding(query, message, explanations), signal),
+      ],
+      raw: rawSeries,
+    };
+  const hasTooFewSamples = rawSeries.length > 0 && rawSeries.every(({ points }) => points.length < 2);
+  const rangeFinding = hasTooFewSamples ? null : findRangeTooShortForRate(query, rawSeries);
+  return {
+    findings: [
+      hasTooFewSamples
+        ? buildTooFewSamplesFinding(query, message)
+        : (rangeFinding ?? buildEmptyResultFinding(query, message)),
+    ],
+    raw: rawSeries,
+  };
+};
+
+/**
+ * A stable with no successful requests looks the same as a mistyped status code. In either case no canary could pass,
+ * so the finding mentions both.
+ */
+const addNoSuccessesExplanation = async (
+  runQuery: RunQuery,
+  query: MeasuredQuery,
+  noDataFinding: Finding,
+  signal: AbortSignal,
+): Promise<Finding> => {
+  if ((query.limits?.min ?? 0) <= 0) return noDataFinding;
+  if ((await sampleZeroSuccessRatio(runQuery, { ...query, failsAtZero: true }, null, signal)) === null)
+    return noDataFinding;
+  return {
+    ...noDataFinding,
+    message: `${noDataFinding.message} Either stable fails every request, or the selector does not match its successful requests.`,
+    advice: [noDataFinding.advice, 'A version with no successful requests is rolled back.'].filter(Boolean).join(' '),
+    allow: METRIC_ALLOWANCES.failing,
+  };
+};
+
+/**
+ * An error ratio has no value while there are no failure series. The query is then retried with zero failures filled
+ * in, as it is during the rollout.
+ */
+const runQueryWithZeroFill = async (
+  runQuery: RunQuery,
+  query: string,
+  signal: AbortSignal,
+): Promise<PrometheusQueryResult> => {
+  const response = await runQuery(query, null, signal);
+  const zeroFilled = isEmptyQueryResult(response) ? zeroFillErrorSeries(query) : null;
+  if (zeroFilled === null) return response;
+  const filledResponse = await runQuery(zeroFilled.query, null, signal);
+  return filledResponse.ok ? filledResponse : response;
+};
+
+const buildSeveralSeriesFinding = (query: MeasuredQuery, series: readonly LabelledSeries[]): Finding =>
+  createFinding(
+    'query-several-series',
+    formatQueryLocation(query),
+    `The query returns ${series.length} series for stable instead of one.`,
+    `${suggestQueryAggregation(query.query)}. They differ in: ${listDifferingLabels(series).join(', ') || 'timestamps only'}.`,
+  );
+
+/** Lists at most ten label names, so that untrusted labels cannot flood a report. */
+const listDifferingLabels = (series: readonly LabelledSeries[]): readonly string[] => {
+  const names = [...new Set(series.flatMap(({ labels }) => Object.keys(labels)))];
+  return names.filter((name) => new Set(series.map(({ labels }) => labels[name])).size > 1).slice(0, 10);
+};
+
+/** Stable violating the threshold is not a reason to reject the release, because the new version may be the fix. */
+const checkStableWithinThreshold = (query: MeasuredQuery, value: number): readonly Finding[] => {
+  const { min = null, max = null } = query.limits ?? {};
+  const maxViolation = max !== null && value > max ? `above \`max: ${max}\`` : null;
+  const violation = min !== null && value < min ? `below \`min: ${min}\`` : maxViolation;
+  if (violation === null) return [];
+  return [
+    createFinding(
+      'query-stable-beyond-threshold',
+      formatQueryLocation(query),
+      `Stable already violates the threshold: ${Number(value.toPrecision(3))} is ${violation}. A canary that behaves the same will be rolled back.`,
+      "Check the threshold, and that it uses the query's unit.",
+    ),
+  ];
+};
+
+/**
+ * If stable's value is 0, `max-increase` has no baseline, and a failing canary would keep its traffic until
+ * `no-data-timeout`.
+ */
+const checkMaxIncreaseHasBaseline = (query: MeasuredQuery, value: number): readonly Finding[] => {
+  const { max = null, maxIncrease = null } = query.limits ?? {};
+  if (value !== 0 || max !== null || maxIncrease === null) return [];
+  return [
+    createFinding(
+      'query-stable-zero',
+      formatQueryLocation(query),
+      "Stable's value is 0, so `max-increase` has no baseline. A canary above 0 keeps its weight until `no-data-timeout`, however bad it is.",
+      'Add `max`, which applies immediately. For failures, use `requests` and `failures`, which need no threshold.',
+    ),
+  ];
+};
+
+/**
+ * `scalar()` of several series is NaN regardless of traffic:
+ * https://prometheus.io/docs/prometheus/latest/querying/functions/#scalar
+ */
+const findScalarWithSeveralSeries = async (
+  runQuery: RunQuery,
+  query: MeasuredQuery,
+  signal: AbortSignal,
+): Promise<Finding | null> => {
+  const responses = await Promise.all(
+    listScalarArguments(query.query).map((argument) => runQuery(argument, null, signal)),
+  );
+  const maxSeriesCount = Math.max(...responses.map((response) => (response.ok ? response.value.series.length : 0)));
+  if (maxSeriesCount < 2) return null;
+  return createFinding(
+    'query-several-series',
+    formatQueryLocation(query),
+    `The query returns NaN for stable, because \`scalar\` gets ${maxSeriesCount} series and needs exactly one.`,
+    'Aggregate them first: scalar(sum(…)).',
+  );
+};
+
+const buildQueryNanFinding = (query: BoundQuery, value: number): Finding =>
+  createFinding(
+    'query-nan',
+    formatQueryLocation(query),
+    `The query currently returns ${value} for stable, which counts as no data.`,
+    'A ratio or quantile has no value without traffic. Make sure that there is traffic during the rollout.',
+  );
+
+/** `rate` and similar functions return nothing for a series with only one sample. */
+const buildTooFewSamplesFinding = (query: BoundQuery, message: string): Finding =>
+  createFinding(
+    'query-too-few-samples',
+    formatQueryLocation(query),
+    `${message} Prometheus has scraped each stable pod only once, and a rate needs two samples.`,
+    'Retry after a few scrape intervals.',
+    { passes: 'soon' },
+  );
+
+/** A rate needs two samples, so a range shorter than two scrape intervals cannot reliably return data. */
+const findRangeTooShortForRate = (query: MeasuredQuery, raw: readonly LabelledSeries[]): Finding | null => {
+  const interval = estimateScrapeInterval(raw);
+  const range = findShortestRange(query.query);
+  if (interval === null || range === null || range.ms >= 2 * interval) return null;
+  return createFinding(
+    'query-range-too-short',
+    formatQueryLocation(query),
+    `The query has no data for stable. Its range [${range.text}] is too short: the pods are scraped every ${interval / 1000}s, and a rate needs two samples.`,
+    'Use [{{window}}], which covers at least four scrapes.',
+  );
+};
+
+const buildEmptyResultFinding = (query: BoundQuery, message: string): Finding =>
+  createFinding(
+    'query-empty-result',
+    formatQueryLocation(query),
+    `${message} Its metrics have series, but the expression filters all of them out.`,
+    'Check that both sides of each operator have the same labels. Comparison operators also drop series.',
+  );
+
+/**
+ * These metrics have series only while an alert is active, with the labels of that alert's rule, so an empty selector
+ * is normal:
+ * https://prometheus.io/docs/prometheus/latest/configuration/alerting_rules/#inspecting-alerts-during-runtime
+ */
+const ALERT_METRIC_NAMES: readonly (string | null)[] = ['ALERTS', 'ALERTS_FOR_STATE'];
+
+/**
+ * Diagnoses empty selectors in an expression that still returns a value, because `or vector(0)` or a comparison hides
+ * the missing series.
+ */
+const checkHiddenEmptySelectors = async (
+  runQuery: RunQuery,
+  query: BoundQuery & { readonly kind: 'measured' },
+  emptySelectors: readonly SelectorText[],
+  signal: AbortSignal,
+): Promise<SelectorDiagnosis> => {
+  const texts = emptySelectors.map(({ text }) => text);
+  const others = listQuerySelectors(query.query).flatMap(({ text }) =>
+    texts.includes(text) ? [] : (tryCompileSelector(text) ?? []),
+  );
+  const seriesIndex = createPrometheusSeriesIndex(runQuery, signal);
+  const diagnoses = texts.map(async (text) => {
+    const selector = toleratesEmptySelector(query.query, text, () => false) ? null : tryCompileSelector(text);
+    if (selector === null || ALERT_METRIC_NAMES.includes(selector.metric)) return EMPTY_DIAGNOSIS;
+    const subject = `${formatMetricCodeSpan(`${selector.metric}{…}`)} in the query`;
+    return checkEmptySelector(seriesIndex, {
+      metric: query.metric,
+      description: subject,
+      effect: 'the query is evaluated without it',
+      selector,
+      others,
+    });
+  });
+  const results = await Promise.all(diagnoses);
+  const canMatch = ({ text }: SelectorText): boolean =>
+    results[texts.indexOf(text)]?.findings.some(isErrorFinding) !== true;
+  const isFallback = (part: string): boolean =>
+    !MULTIPLIED_BY_ZERO.test(part) && listQuerySelectors(part).some(canMatch);
+  return mergeDiagnoses(
+    results.filter((_, index) => !toleratesEmptySelector(query.query, texts[index] ?? '', isFallback)),
+  );
+};
+
+/** Matches a term such as `0 * sum(…)`, which only fills in zero for missing series, as `vector(0)` does. */
+const MULTIPLIED_BY_ZERO = /^[(\s]*0\s*\*|\*\s*0[)\s]*$/;
+
+/**
+ * Reports failure selectors that have no default and cannot be zero-filled. Stable has such series only because it has
+ * failed. A canary that never fails would return no value, and be rolled back for it. Series with the value 0 are
+ * exempt, because the canary also exports them from the start.
+ */
+const checkFailureOnlySelectors = (
+  query: BoundQuery & { readonly kind: 'measured' },
+  series: readonly { readonly selector: SelectorText; readonly found: readonly LabelledSeries[] }[],
+): readonly Finding[] => {
+  const zeroFilledSelectors = zeroFillErrorSeries(query.query)?.selectors ?? [];
+  const failureOnlySelectors = series.filter(
+    ({ selector, found }) =>
+      found.length > 0 &&
+      !zeroFilledSelectors.includes(selector.text) &&
+      found.every(({ points }) => (points.at(-1)?.[1] ?? 0) > 0) &&
+      tryCompileSelector(selector.text)?.matchers.some(selectsServerErrors) === true &&
+      !toleratesEmptySelector(query.query, selector.text, () => true),
+  );
+  return failureOnlySelectors.map(({ selector }) =>
+    createFinding(
+      'query-failures-only',
+      formatQueryLocation(query),
+      `${formatMetricCodeSpan(`${selector.metric}{…}`)} in the query selects only failures. A canary with no failures returns no data, which never counts as a pass.`,
+      'Default it to zero: `(… or vector(0))`.',
+    ),
+  );
+};
+
+export const tryCompileSelector = (text: string): CompiledSelector | null => {
+  const selector = compileSelector(text);
+  return selector.ok ? selector.value : null;
+};

@@ -1,0 +1,104 @@
+import { asBuiltInKind } from '../../../kube/objects/built-in.ts';
+import { COPIED_RESOURCE_KINDS } from '../../../kube/objects/copied-kinds.ts';
+import type { KubeObject, ResourceKind } from '../../../kube/objects/objects.ts';
+import { createListRef, SERVICE } from '../../../kube/objects/objects.ts';
+import { listPodPorts } from '../../../kube/objects/pod-ports.ts';
+import { matchesLabelSelector, parseKubeLabelSelector, serviceSelectsLabels } from '../../../kube/objects/selecting.ts';
+import type { Cluster } from '../../../ports/cluster.ts';
+import { asArray, asRecord, asString } from '../../../util/shape.ts';
+import type { PodMetricsEndpoint, ScrapeEndpointSpec } from '../endpoint.ts';
+import { resolvePodMetricsEndpoint } from '../endpoint.ts';
+
+/** A candidate metrics endpoint. `by` names the annotation, monitor or port name that declared it. */
+export interface MetricsEndpointCandidate {
+  readonly where: ScrapeEndpointSpec;
+  readonly by: string;
+  /** The endpoint as resolved for the stable pod that is used as a sample. */
+  readonly endpoint: PodMetricsEndpoint;
+}
+
+type UnresolvedCandidate = Omit<MetricsEndpointCandidate, 'endpoint'>;
+
+const MAX_ENDPOINT_CANDIDATES = 3;
+/** Matches port names such as `metrics`, `http-metrics`, `http-prom` and `prometheus`. */
+const METRICS_PORT_NAME = /(^|-)(metrics|prom|prometheus)(-|$)/;
+
+/**
+ * Finds candidate metrics endpoints from the pod's annotations, the monitors in its namespace, and its port names.
+ * Kinds that cannot be listed are skipped.
+ */
+export const findMetricsEndpointCandidates = async (
+  pod: KubeObject,
+  cluster: Pick<Cluster, 'list'>,
+  signal: AbortSignal,
+): Promise<readonly MetricsEndpointCandidate[]> => {
+  const { namespace = '', labels = {}, annotations = {} } = pod.metadata;
+  const listAll = async (kind: ResourceKind): Promise<readonly KubeObject[]> => {
+    const listResult = await cluster.list(createListRef(kind, namespace), signal);
+    return listResult.kind === 'ok' ? listResult.value : [];
+  };
+  const [podMonitors, serviceMonitors] = await Promise.all([
+    listAll(COPIED_RESOURCE_KINDS.PodMonitor),
+    listAll(COPIED_RESOURCE_KINDS.ServiceMonitor),
+  ]);
+  const services =
+    serviceMonitors.length === 0
+      ? []
+      : (await listAll(SERVICE)).filter((service) => serviceSelectsLabels(service, labels));
+  const candidates: readonly UnresolvedCandidate[] = [
+    { where: { kind: 'auto' }, by: 'their annotations' },
+    ...podMonitors.flatMap((monitor) => listCandidatesFromMonitor(monitor, pod, 'podMetricsEndpoints', (name) => name)),
+    ...serviceMonitors.flatMap((monitor) =>
+      services.flatMap((service) =>
+        listCandidatesFromMonitor(monitor, service, 'endpoints', (name) => getServiceTargetPort(service, name)),
+      ),
+    ),
+    ...(annotations['prometheus.io/scrape'] === 'false' ? [] : listCandidatesFromPortNames(pod)),
+  ];
+  const endpoints = candidates.flatMap((candidate): readonly MetricsEndpointCandidate[] => {
+    const endpoint = resolvePodMetricsEndpoint(pod, candidate.where);
+    return endpoint.ok ? [{ ...candidate, endpoint: endpoint.value }] : [];
+  });
+  const byUrl = Map.groupBy(endpoints, ({ endpoint: { scheme, port, path } }) => `${scheme}:${port}${path}`);
+  return [...byUrl.values()].flatMap((duplicates) => duplicates.slice(0, 1)).slice(0, MAX_ENDPOINT_CANDIDATES);
+};
+
+const listCandidatesFromPortNames = (pod: KubeObject): readonly UnresolvedCandidate[] =>
+  listPodPorts(pod)
+    .filter(({ name }) => METRICS_PORT_NAME.test(name))
+    .map(({ name }) => ({ where: { kind: 'port', port: name, path: '/metrics' }, by: 'the port name' }));
+
+/**
+ * In a monitor's endpoint, `port` is the name of a pod port or Service port, and takes precedence over `targetPort`
+ * (prometheus-operator@0664831, pkg/apis/monitoring/v1/podmonitor_types.go).
+ */
+const listCandidatesFromMonitor = (
+  monitor: KubeObject,
+  selected: KubeObject,
+  key: string,
+  resolvePort: (name: string) => unknown,
+): readonly UnresolvedCandidate[] => {
+  if (
+    !matchesLabelSelector(parseKubeLabelSelector(asRecord(monitor['spec'])['selector']), selected.metadata.labels ?? {})
+  )
+    return [];
+  return asArray(asRecord(monitor['spec'])[key])
+    .map(asRecord)
+    .flatMap((monitorEndpoint): readonly UnresolvedCandidate[] => {
+      const name = asString(monitorEndpoint['port']);
+      const port = name ? resolvePort(name) : (monitorEndpoint['portNumber'] ?? monitorEndpoint['targetPort']);
+      if (typeof port !== 'string' && typeof port !== 'number') return [];
+      const [path, scheme] = [
+        asString(monitorEndpoint['path']) || '/metrics',
+        asString(monitorEndpoint['scheme'])?.toLowerCase() || 'http',
+      ];
+      return [
+        { where: { kind: 'port', port: String(port), path, scheme }, by: `${monitor.kind} ${monitor.metadata.name}` },
+      ];
+    });
+};
+
+const getServiceTargetPort = (service: KubeObject, name: string): unknown => {
+  const port = asBuiltInKind('Service', service).spec?.ports?.find((servicePort) => servicePort.name === name);
+  return port?.targetPort ?? port?.port;
+};

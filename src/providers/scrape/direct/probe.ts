@@ -1,0 +1,172 @@
+// Decides which metrics can be scraped directly, by comparing a trial scrape of stable with Prometheus.
+
+import { isReadyConditionTrue } from '../../../kube/objects/conditions.ts';
+import type { Sample, Series } from '../../../model/sample.ts';
+import { parseSeriesLabels } from '../../../model/sample.ts';
+import type { Clock } from '../../../ports/clock.ts';
+import type { Cluster } from '../../../ports/cluster.ts';
+import type { MetricsProvider } from '../../../ports/metrics-provider.ts';
+import type { Ms } from '../../../util/units.ts';
+import type { CounterQuery } from '../counters.ts';
+import { createCachingSelectorCompiler, createScrapedCounterTracker } from '../counters.ts';
+import type { PodMetricsEndpoint } from '../endpoint.ts';
+import { createAppPodScraper } from '../index.ts';
+import type { PodReader } from '../read-pod.ts';
+import { createPodReader } from '../read-pod.ts';
+import { doesScrapeMatchPrometheus, getLastSeriesPoint, listRequestCountSeries } from './agreement.ts';
+import type { MetricsEndpointCandidate } from './candidates.ts';
+import { findMetricsEndpointCandidates } from './candidates.ts';
+import type { CounterSample } from './series-pairing.ts';
+import { isCounterSample } from './series-pairing.ts';
+
+export interface DirectScrapeOptions {
+  readonly cluster: Pick<Cluster, 'list' | 'read' | 'podProxy' | 'can'>;
+  readonly clock: Pick<Clock, 'now'>;
+}
+
+/**
+ * The metrics that are scraped directly from the pods. `how` describes the endpoint, or the reason why no metric is
+ * scraped.
+ */
+interface DirectScrapeChoice {
+  readonly metrics: readonly string[];
+  readonly how: string;
+  readonly pods: MetricsProvider | null;
+}
+
+/**
+ * Slightly shorter than the polling interval for a canary that appears to be failing, so that each such poll gets a new
+ * scrape.
+ */
+const MIN_ROUND_INTERVAL_MS: Ms = 200;
+
+const declineDirectScrape = (how: string): DirectScrapeChoice => ({ metrics: [], how, pods: null });
+
+/** Tests direct scraping with stable's queries. If there is any doubt, a metric is read only from Prometheus. */
+export const chooseDirectScrapeMetrics = async (
+  provider: MetricsProvider,
+  queries: readonly CounterQuery[],
+  options: DirectScrapeOptions,
+  signal: AbortSignal,
+): Promise<DirectScrapeChoice> => {
+  const { cluster, clock } = options;
+  const listResult = queries[0] === undefined ? null : await cluster.list(queries[0].pods, signal);
+  const pod =
+    listResult?.kind === 'ok'
+      ? listResult.value.find((candidate) => isReadyConditionTrue(candidate) && !candidate.metadata.deletionTimestamp)
+      : undefined;
+  if (pod === undefined) return declineDirectScrape('no stable pod is available to scrape');
+  const endpoints = await findMetricsEndpointCandidates(pod, cluster, signal);
+  if (endpoints.length === 0)
+    return declineDirectScrape(
+      'no annotation, PodMonitor, ServiceMonitor or port name identifies their metrics endpoint',
+    );
+  const { namespace = '' } = pod.metadata;
+  const accessReview = await cluster.can(
+    [{ verb: 'get', group: '', resource: 'pods/proxy', namespace, name: null }],
+    signal,
+  );
+  if (accessReview.kind !== 'ok' || accessReview.value[0] !== true)
+    return declineDirectScrape(
+      "it needs `get` on `pods/proxy`, which allows any GET on any port of the namespace's pods",
+    );
+  const stored = await provider.sample(queries, clock.now(), clock.now(), signal);
+  const reasons: string[] = [];
+  for (const candidate of endpoints) {
+    const choice = await probeMetricsEndpoint(candidate, queries, stored, options, signal);
+    if (choice.pods !== null) return choice;
+    reasons.push(choice.how);
+  }
+  return declineDirectScrape(reasons.join('; '));
+};
+
+const probeMetricsEndpoint = async (
+  { where, by, endpoint }: MetricsEndpointCandidate,
+  queries: readonly CounterQuery[],
+  stored: readonly Sample[],
+  options: DirectScrapeOptions,
+  signal: AbortSignal,
+): Promise<DirectScrapeChoice> => {
+  // Unless the user configured `scrape`, pod IPs are never contacted directly. In the runner's network, such an address
+  // may belong to another host.
+  const proxyOnlyOptions = { ...options, http: null };
+  const scrapedSamples = await createAppPodScraper({ ...proxyOnlyOptions, spec: where }).sample(queries, 0, 0, signal);
+  const objections = await Promise.all(
+    queries.map(async (query, index) => {
+      const [storedSample, scrapedSample] = [
+        stored.find(({ metric }) => metric === query.metric),
+        scrapedSamples[index],
+      ];
+      if (scrapedSample?.kind === 'error' && scrapedSample.code === 'metrics-unreachable')
+        return 'they do not return metrics';
+      if (
+        !isCounterSample(storedSample) ||
+        !isCounterSample(scrapedSample) ||
+        !doesScrapeMatchPrometheus(query, storedSample, scrapedSample)
+      )
+        return 'they do not expose the series that Prometheus has';
+      const countsScrapes = await canScrapesSkewRequestCount(
+        query,
+        storedSample,
+        { reader: createPodReader(proxyOnlyOptions), endpoint },
+        signal,
+      );
+      return countsScrapes ? 'they appear to count each scrape as a request' : null;
+    }),
+  );
+  const metrics = queries.filter((_, index) => objections[index] === null).map(({ metric }) => metric);
+  const how = `at \`:${endpoint.port}${endpoint.path.slice(0, 250)}\` (from ${by})`;
+  if (metrics.length === 0) return declineDirectScrape(`${how} ${objections[0]}`);
+  return {
+    metrics,
+    how,
+    pods: createAppPodScraper({ ...proxyOnlyOptions, spec: where, roundMs: MIN_ROUND_INTERVAL_MS }),
+  };
+};
+
+/**
+ * At or above these request rates, per pod and in total, one scrape per pod per second shifts the canary's traffic
+ * share by at most two percentage points.
+ */
+const BUSY_REQUESTS_PER_SECOND = { pod: 20, all: 50 } as const;
+const MAX_PROBE_SCRAPES = 8;
+
+const computeRatePerSecond = ({ points }: Series): number => {
+  const [first, last] = [points.at(-5) ?? points[0], points.at(-1)];
+  return first === undefined || last === undefined || first === last
+    ? 0
+    : (1_000 * (last[1] - first[1])) / (last[0] - first[0]);
+};
+
+const hasHighRequestRate = (series: readonly Series[]): boolean =>
+  series.reduce((sum, counter) => sum + computeRatePerSecond(counter), 0) >=
+  Math.max(BUSY_REQUESTS_PER_SECOND.all, BUSY_REQUESTS_PER_SECOND.pod * new Set(series.map(({ pod }) => pod)).size);
+
+/**
+ * True if direct scrapes could be mistaken for user requests. Many apps count a request to their metrics endpoint like
+ * any other. With little traffic, the canary would then appear to exceed its weight, and to have enough requests when
+ * it had none.
+ */
+const canScrapesSkewRequestCount = async (
+  query: CounterQuery,
+  stored: CounterSample,
+  { reader, endpoint }: { readonly reader: PodReader; readonly endpoint: PodMetricsEndpoint },
+  signal: AbortSignal,
+): Promise<boolean> => {
+  const series = listRequestCountSeries(stored);
+  if (series.some(({ id }) => [...parseSeriesLabels(id).values()].includes(endpoint.path))) return true;
+  if (hasHighRequestRate(series)) return false;
+  const counters = createScrapedCounterTracker(createCachingSelectorCompiler());
+  let previousCount: number | null = null;
+  for (let at = 0; at < MAX_PROBE_SCRAPES; at += 1) {
+    const response = await reader.read(endpoint, signal);
+    if (response.kind !== 'answer') return true;
+    const sample = counters.sample(query, [{ ...response, endpoint, at }]);
+    const count = isCounterSample(sample)
+      ? listRequestCountSeries(sample).reduce((sum, counter) => sum + getLastSeriesPoint(counter)[1], 0)
+      : 0;
+    if (count === previousCount) return false;
+    previousCount = count;
+  }
+  return true;
+};

@@ -1,0 +1,67 @@
+// Converts the result of a vendor poll into a sample.
+
+import { getBucketStart } from '../../model/buckets.ts';
+import type { BoundQuery, Sample } from '../../model/sample.ts';
+import type { Ms } from '../../util/units.ts';
+import { createErrorSample, createNoDataSample } from '../samples.ts';
+import type { PointsByRole, VendorPoint, VendorPollResult } from './poll.ts';
+import type { ProviderProblem } from './request.ts';
+import type { CumulativeTotals } from './totals.ts';
+import { accumulateBucketCounts, toCumulativeSeries } from './totals.ts';
+
+/**
+ * `retryAfterMs` is dropped, because the vendor's sampler backs off by itself and other providers should not wait with
+ * it.
+ */
+export const toErrorSampleWithoutRetry = (
+  query: BoundQuery,
+  { code, message }: Pick<ProviderProblem, 'code' | 'message'>,
+): Sample => createErrorSample(query, { code, message });
+
+/** Returns the value of the latest non-empty bucket, timestamped at the bucket's end. */
+const sampleLatestBucketValue = (query: BoundQuery, values: readonly VendorPoint[], bucketMs: Ms): Sample => {
+  const { metric, arm } = query;
+  const start = getBucketStart(
+    { bucketMs },
+    values.reduce((latest, { at }) => Math.max(latest, at), 0),
+  );
+  const [point, ...others] = values.filter(({ at }) => at >= start);
+  if (point === undefined) return createNoDataSample(query, 'empty');
+  if (others.length > 0) return createNoDataSample(query, 'several');
+  return Number.isFinite(point.value)
+    ? { metric, arm, kind: 'value', value: point.value, at: start + bucketMs }
+    : createNoDataSample(query, 'nan');
+};
+
+/**
+ * Cuts off both requests and failures before the first provisional failure count. A running total cannot be lowered
+ * later, and requests without their failures would look like a pass.
+ */
+const dropProvisionalBuckets = (sides: PointsByRole, bucketMs: Ms): PointsByRole => {
+  const starts = sides.failures.flatMap(({ at, isProvisional }) =>
+    isProvisional ? getBucketStart({ bucketMs }, at) : [],
+  );
+  const end = Math.min(...starts);
+  const isBefore = ({ at }: VendorPoint): boolean => at < end;
+  return { ...sides, requests: sides.requests.filter(isBefore), failures: sides.failures.filter(isBefore) };
+};
+
+export interface SampleWithTotals {
+  readonly sample: Sample;
+  readonly totals: CumulativeTotals;
+}
+
+/** Converts a poll result to a sample, and adds its counts to the previous running totals. */
+export const convertPollResultToSample = (
+  { query, answer }: VendorPollResult,
+  previousTotals: CumulativeTotals,
+  bucketMs: Ms,
+): SampleWithTotals => {
+  if (!answer.ok) return { sample: toErrorSampleWithoutRetry(query, answer.problem), totals: previousTotals };
+  if (query.kind === 'measured')
+    return { sample: sampleLatestBucketValue(query, answer.value.values, bucketMs), totals: previousTotals };
+  const totals = accumulateBucketCounts(previousTotals, dropProvisionalBuckets(answer.value, bucketMs), bucketMs);
+  if (totals.requests.size === 0) return { sample: createNoDataSample(query, 'empty'), totals };
+  const sides = { requests: toCumulativeSeries(totals.requests), failures: toCumulativeSeries(totals.failures) };
+  return { sample: { metric: query.metric, arm: query.arm, kind: 'counters', ...sides }, totals };
+};

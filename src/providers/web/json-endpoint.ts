@@ -1,0 +1,143 @@
+// Fetches a web endpoint's JSON response, and reads metrics from it by JSON path.
+
+import type { WebSpec } from '../../model/endpoint.ts';
+import { hasPathTraversal, isUnderWebUrl, parseServiceAddress, resolveWebUrl } from '../../model/endpoint.ts';
+import type { BoundQuery, Series } from '../../model/sample.ts';
+import type { Cluster } from '../../ports/cluster.ts';
+import type { Http, HttpResult } from '../../ports/http.ts';
+import { parseJsonPath, readNumbersAtPath, suggestJsonKey } from '../../util/json-path.ts';
+import type { Ms, Result } from '../../util/units.ts';
+import { ok, problem } from '../../util/units.ts';
+import { createInvalidQueryProblem, createUnreachableProblem } from '../prometheus/response.ts';
+import type { MissingValue, SampleResult } from './sample-result.ts';
+import { ENDPOINT_TIMEOUT_MS, requireSingleNumber } from './sample-result.ts';
+
+export interface WebRequestOptions {
+  readonly web: WebSpec | undefined;
+  readonly http: Pick<Http, 'get'>;
+  readonly cluster: Pick<Cluster, 'proxy'>;
+  readonly timeoutMs?: number;
+}
+
+export type JsonResult = Result<unknown, MissingValue>;
+
+const MAX_RESPONSE_BYTES = 2 * 1024 * 1024;
+const DEFAULT_HEADERS: WebSpec['headers'] = [
+  ['accept', 'application/json'],
+  ['cache-control', 'no-cache'],
+];
+
+const sendWebRequest = async (
+  { web, http, cluster, timeoutMs = ENDPOINT_TIMEOUT_MS }: WebRequestOptions,
+  url: string,
+  signal: AbortSignal,
+): Promise<HttpResult> => {
+  const { headers: userHeaders = [], ca = null } = web !== undefined && isUnderWebUrl(url, web) ? web : {};
+  const service = parseServiceAddress(url);
+  if (service === null) {
+    const headers = [
+      ...DEFAULT_HEADERS.filter(([defaultName]) => !userHeaders.some(([name]) => name.toLowerCase() === defaultName)),
+      ...userHeaders,
+    ];
+    return http.get(url, { headers, ca, timeoutMs, signal, maxResponseBytes: MAX_RESPONSE_BYTES });
+  }
+  const response = await cluster.proxy(
+    service,
+    service.path,
+    AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]),
+    userHeaders,
+  );
+  return response.kind === 'ok'
+    ? { kind: 'answer', retryAfterMs: null, ...response.value }
+    : { kind: 'unreachable', message: `API server proxy: ${response.message}` };
+};
+
+const describeHttpErrorStatus = (status: number): string => {
+  if (status === 401 || status === 403)
+    return `rejected the credentials (HTTP ${status}). \`web-headers\` are sent only to URLs under \`web\``;
+  if (status === 206) return 'returned a partial response (HTTP 206)';
+  return `returned HTTP ${status}${status >= 300 && status < 400 ? ': redirects are not followed' : ''}`;
+};
+
+/**
+ * Errors never quote the response. A pull request may have chosen the URL, and its author could read the response in
+ * the PR comment.
+ */
+export const fetchEndpointJson = async (
+  options: WebRequestOptions,
+  configuredUrl: string,
+  signal: AbortSignal,
+): Promise<JsonResult> => {
+  const url = resolveWebUrl(configuredUrl, options.web);
+  if (url === null) return createInvalidQueryProblem('`url` is a relative path, but `web` is not set in this job');
+  // The URL is checked for `..` again, because it may come from the saved state.
+  if (hasPathTraversal(url)) return createInvalidQueryProblem('`url` has `..` in its path');
+  const response = await sendWebRequest(options, url, signal);
+  if (response.kind === 'unreachable')
+    return createUnreachableProblem(`the endpoint did not respond: ${response.message}`);
+  if (response.status !== 200)
+    return createUnreachableProblem(`the endpoint ${describeHttpErrorStatus(response.status)}`, response.retryAfterMs);
+  try {
+    return ok(JSON.parse(response.body.trim()));
+  } catch {
+    return createUnreachableProblem("the endpoint's response is not JSON");
+  }
+};
+
+type CountSnapshot = readonly [at: Ms, requests: number, failures: number];
+
+/** The recent counts of each metric and version, which the analysis needs in order to detect counter resets. */
+export type CountHistory = Map<string, readonly CountSnapshot[]>;
+
+const MAX_KEPT_SNAPSHOTS = 30;
+
+const readNumberAtJsonPath = (content: unknown, text: string): Result<number, MissingValue> => {
+  const path = parseJsonPath(text);
+  if (!path.ok) return createInvalidQueryProblem(`\`${text}\` is not a valid JSON path`);
+  const suggestedKey = suggestJsonKey(content, path.value.steps);
+  const advice =
+    suggestedKey === null
+      ? 'Use the path of a single number in the response, or compare a string: `$.status == "ok"`.'
+      : `Did you mean \`${suggestedKey}\`?`;
+  return requireSingleNumber(readNumbersAtPath(content, path.value), `\`${text}\``, advice);
+};
+
+const readCountAtJsonPath = (content: unknown, text: string): Result<number, MissingValue> => {
+  const parsed = readNumberAtJsonPath(content, text);
+  if (!parsed.ok || (Number.isSafeInteger(parsed.value) && parsed.value >= 0)) return parsed;
+  return problem({
+    why: 'nan',
+    message: `\`${text}\` is not a request count`,
+    advice: 'Use `query` for a rate or a ratio.',
+  });
+};
+
+/**
+ * Evaluates a query against a JSON response. A missing failure count is not treated as 0, because the new version may
+ * have renamed the field.
+ */
+export const evaluateWebQuery = (query: BoundQuery, content: unknown, at: Ms, counts: CountHistory): SampleResult => {
+  const { metric, arm } = query;
+  if (query.kind === 'latency') return createInvalidQueryProblem('web endpoints do not support histograms');
+  if (query.kind === 'measured') {
+    const parsed = readNumberAtJsonPath(content, query.query);
+    return parsed.ok ? ok({ metric, arm, kind: 'value', value: parsed.value, at }) : parsed;
+  }
+  const [requests, failures] = [
+    readCountAtJsonPath(content, query.requests),
+    readCountAtJsonPath(content, query.failures),
+  ];
+  if (!requests.ok) return requests;
+  if (!failures.ok) return failures;
+  const key = JSON.stringify([metric, arm, query.pods, query.requests]);
+  const earlierSnapshots = (counts.get(key) ?? []).filter(([time]) => time < at);
+  const snapshots: readonly CountSnapshot[] = [
+    ...earlierSnapshots.slice(-MAX_KEPT_SNAPSHOTS),
+    [at, requests.value, failures.value],
+  ];
+  counts.set(key, snapshots);
+  const toSeries = (column: 1 | 2): readonly Series[] => [
+    { id: '[]', pod: null, points: snapshots.map((snapshot) => [snapshot[0], snapshot[column]]) },
+  ];
+  return ok({ metric, arm, kind: 'counters', requests: toSeries(1), failures: toSeries(2) });
+};

@@ -1,0 +1,64 @@
+// The result of reading a web or external metric, and its conversion to a sample or a finding.
+
+import type { RuleId } from '../../findings/catalog/index.ts';
+import type { Finding } from '../../findings/finding.ts';
+import { createFinding } from '../../findings/finding.ts';
+import type { BoundQuery, Sample } from '../../model/sample.ts';
+import { formatQueryLocation } from '../../rules/metrics/message-format.ts';
+import type { Ms, Result } from '../../util/units.ts';
+import { ok, problem } from '../../util/units.ts';
+import type { QueryProblem } from '../prometheus/response.ts';
+import type { NoDataReason } from '../samples.ts';
+import { createErrorSample, createNoDataSample } from '../samples.ts';
+
+/** The reason why a query has no value. `message` is a clause, and `advice` is shown in pre-flight. */
+export type MissingValue = (QueryProblem | { readonly why: NoDataReason; readonly message: string }) & {
+  readonly advice?: string;
+};
+
+export type SampleResult = Result<Sample, MissingValue>;
+
+/** The default timeout of a request to a web endpoint or to the External Metrics API. */
+export const ENDPOINT_TIMEOUT_MS: Ms = 8_000;
+
+/**
+ * Returns the value if there is exactly one finite number. `subject` names the JSON path or metric in the error
+ * message.
+ */
+export const requireSingleNumber = (
+  numbers: readonly number[],
+  subject: string,
+  advice: string,
+): Result<number, MissingValue> => {
+  const [firstNumber, ...others] = numbers;
+  if (firstNumber === undefined) return problem({ why: 'empty', message: `${subject} matches no series`, advice });
+  if (others.length > 0)
+    return problem({ why: 'several', message: `${subject} matches ${numbers.length} series instead of one`, advice });
+  return Number.isFinite(firstNumber)
+    ? ok(firstNumber)
+    : problem({ why: 'nan', message: `${subject} is not a number`, advice });
+};
+
+export const convertResultToSample = (query: BoundQuery, result: SampleResult): Sample => {
+  if (result.ok) return result.value;
+  return 'why' in result.problem
+    ? createNoDataSample(query, result.problem.why)
+    : createErrorSample(query, result.problem);
+};
+
+const selectRuleForMissingValue = (missingValue: MissingValue): RuleId => {
+  if (!('why' in missingValue))
+    return missingValue.code === 'metric-invalid' ? 'query-rejected' : 'metrics-provider-unreachable';
+  return missingValue.why === 'several' ? 'query-several-series' : 'query-no-data';
+};
+
+export const buildMissingValueFinding = (query: BoundQuery, missingValue: MissingValue): Finding => {
+  // A ratio is NaN while there is no traffic, but a counter must always be a number.
+  const isIdle = 'why' in missingValue && missingValue.why === 'nan' && query.kind === 'measured';
+  return createFinding(
+    isIdle ? 'query-nan' : selectRuleForMissingValue(missingValue),
+    formatQueryLocation(query),
+    `Could not read the metric for stable: ${missingValue.message}.`,
+    missingValue.advice,
+  );
+};
