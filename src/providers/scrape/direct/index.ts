@@ -25,10 +25,10 @@ const withTimeoutSignal = (ms: Ms, signal: AbortSignal): AbortSignal =>
 
 /**
  * True for a counter or histogram query in PromQL. Vendors have their own query languages, so their queries are
- * excluded.
+ * excluded. Web and external metrics never get here, because `withEndpointMetrics` routes them elsewhere.
  */
 const isPrometheusCounterQuery = (query: BoundQuery): query is CounterQuery =>
-  isCounterQuery(query) && !('store' in query) && !('from' in query);
+  isCounterQuery(query) && query.store === undefined;
 
 /**
  * Extends Prometheus counters with direct scrapes of the pods, which is the default when `scrape` is not set.
