@@ -73,10 +73,8 @@ const chooseProvidersBySampling = async (
   for (const source of providers) {
     const batch = undecidedQueries.filter(({ metric }) => !providerByMetric.has(metric));
     const samples = batch.length === 0 ? [] : await runQueries(source, batch);
-    const listMetricResults = (name: string) =>
-      batch.flatMap((query, index) => (query.metric === name ? [{ query, sample: samples[index] }] : []));
-    for (const name of new Set(batch.map(({ metric }) => metric))) {
-      const results = listMetricResults(name);
+    const batchResults = batch.map((query, index) => ({ query, sample: samples[index] }));
+    for (const [name, results] of Map.groupBy(batchResults, ({ query }) => query.metric)) {
       // The canary's samples decide the choice of provider only if there is no query for stable.
       const stableResults = results.filter(({ query }) => query.arm === 'stable');
       const hasMetric = (stableResults.length === 0 ? results : stableResults).some(({ sample }) =>
@@ -125,9 +123,10 @@ const checkAllProviders = async (
   const prometheusCheck = prometheus === null || open.length === 0 ? null : await prometheus.check(open, signal);
   const failedQueries =
     prometheusCheck === null ? open : open.filter(({ metric }) => hasErrorForMetric(prometheusCheck, metric));
-  const prometheusQueries =
-    prometheus === null ? [] : open.filter((query) => isCounterQuery(query) && !failedQueries.includes(query));
-  for (const { metric } of prometheusQueries) if (prometheus !== null) providerByMetric.set(metric, prometheus);
+  const prometheusQueries = open.filter((query) => isCounterQuery(query) && !failedQueries.includes(query));
+  if (prometheus !== null) {
+    for (const { metric } of prometheusQueries) providerByMetric.set(metric, prometheus);
+  }
   const acceptedFallbacks = [...allowable].filter(([name]) => failedQueries.some(({ metric }) => metric === name));
   for (const [name, { source }] of acceptedFallbacks) providerByMetric.set(name, source);
   const intervalMs = findLongestInterval([
@@ -148,11 +147,10 @@ const checkAllProviders = async (
   };
 };
 
-const findLongestInterval = (intervals: readonly (Ms | null)[]): Ms | null =>
-  intervals.reduce(
-    (longest, interval) => (longest === null || (interval !== null && interval > longest) ? interval : longest),
-    null,
-  );
+const findLongestInterval = (intervals: readonly (Ms | null)[]): Ms | null => {
+  const knownIntervals = intervals.filter((interval) => interval !== null);
+  return knownIntervals.length === 0 ? null : Math.max(...knownIntervals);
+};
 
 const discoverMetricsOnPods = async (
   pods: readonly PodSource[],
@@ -176,17 +174,14 @@ const discoverMetricsOnPods = async (
     const isUsable = ({ has, findings: metricFindings }: MetricDiscovery): boolean =>
       has && !metricFindings.some(({ severity }) => severity === 'error');
     for (const metricDiscovery of discovery.metrics) {
-      if (!isUsable(metricDiscovery)) {
-        missing.set(metricDiscovery.metric, [
-          ...(missing.get(metricDiscovery.metric) ?? []),
-          ...metricDiscovery.findings,
-        ]);
-        if (metricDiscovery.has && !allowable.has(metricDiscovery.metric))
-          allowable.set(metricDiscovery.metric, { source, intervalMs });
-      } else {
-        providerByMetric.set(metricDiscovery.metric, source);
+      const { metric } = metricDiscovery;
+      if (isUsable(metricDiscovery)) {
+        providerByMetric.set(metric, source);
         findings.push(...metricDiscovery.findings);
         notices.push(...(metricDiscovery.notices ?? []));
+      } else {
+        missing.set(metric, [...(missing.get(metric) ?? []), ...metricDiscovery.findings]);
+        if (metricDiscovery.has && !allowable.has(metric)) allowable.set(metric, { source, intervalMs });
       }
     }
     if (discovery.metrics.some(isUsable)) intervals.push(intervalMs);

@@ -11,6 +11,7 @@ import { combineMetricsProviders } from './combined.ts';
 import { createPrometheusProvider } from './prometheus/index.ts';
 import { withMissingLabelDetection } from './prometheus/lost-labels.ts';
 import { MAX_SCRAPE_BYTES_PER_SECOND } from './scrape/budget.ts';
+import type { PodSource } from './scrape/index.ts';
 import { createAppPodScraper, createRouterPodScraper } from './scrape/index.ts';
 import { METRICS_VENDORS } from './vendors/index.ts';
 import { routeQueriesToVendor } from './vendors/routing.ts';
@@ -36,28 +37,24 @@ export const listMetricsProviderPermissions = ({
   scrape,
   scrapeRouter,
   store,
-}: SourcesSpec): readonly Permission[] => [
-  ...(prometheus === null ? [] : listServiceProxyPermissions(prometheus, 'Prometheus')),
-  ...(store === undefined ? [] : listServiceProxyPermissions(store, 'the metrics provider')),
-  ...(store?.readsTargetGroups ? [LIST_TARGET_GROUP_BINDINGS_PERMISSION] : []),
-  ...(scrape === null ? [] : [buildListPodsPermission(), buildPodProxyPermission()]),
-  ...(scrapeRouter === null
-    ? []
-    : [buildListPodsPermission, buildPodProxyPermission, buildGetServicePermission].map((buildPermission) => ({
-        ...buildPermission(),
-        namespace: scrapeRouter.namespace,
-      }))),
-];
+}: SourcesSpec): readonly Permission[] => {
+  const permissions: Permission[] = [];
+  if (prometheus !== null) permissions.push(...listServiceProxyPermissions(prometheus, 'Prometheus'));
+  if (store !== undefined) permissions.push(...listServiceProxyPermissions(store, 'the metrics provider'));
+  if (store?.readsTargetGroups) permissions.push(LIST_TARGET_GROUP_BINDINGS_PERMISSION);
+  if (scrape !== null) permissions.push(buildListPodsPermission(), buildPodProxyPermission());
+  if (scrapeRouter !== null) {
+    const routerPermissions = [buildListPodsPermission(), buildPodProxyPermission(), buildGetServicePermission()];
+    for (const permission of routerPermissions) permissions.push({ ...permission, namespace: scrapeRouter.namespace });
+  }
+  return permissions;
+};
 
-const listServiceProxyPermissions = ({ address }: PrometheusSpec, providerTitle: string): readonly Permission[] =>
-  address.kind === 'url'
-    ? []
-    : [
-        {
-          ...buildServiceProxyPermission(address, `query ${providerTitle} through the API server`),
-          namespace: address.namespace,
-        },
-      ];
+const listServiceProxyPermissions = ({ address }: PrometheusSpec, providerTitle: string): readonly Permission[] => {
+  if (address.kind === 'url') return [];
+  const permission = buildServiceProxyPermission(address, `query ${providerTitle} through the API server`);
+  return [{ ...permission, namespace: address.namespace }];
+};
 
 const buildListPodsPermission = (): Permission => ({
   group: '',
@@ -86,12 +83,15 @@ const buildPodProxyPermission = (): Permission => ({
 });
 
 /** Builds plan notices for providers that need a broader RBAC permission than they use. */
-export const listMetricsProviderNotices = (sources: SourcesSpec, namespace: string): readonly Finding[] => [
-  ...(sources.scrape === null ? [] : [buildProxyPermissionFinding('scrape', namespace)]),
-  ...(sources.scrapeRouter === null
-    ? []
-    : [buildProxyPermissionFinding('scrape-router', sources.scrapeRouter.namespace)]),
-];
+export const listMetricsProviderNotices = (
+  { scrape, scrapeRouter }: SourcesSpec,
+  namespace: string,
+): readonly Finding[] => {
+  const notices: Finding[] = [];
+  if (scrape !== null) notices.push(buildProxyPermissionFinding('scrape', namespace));
+  if (scrapeRouter !== null) notices.push(buildProxyPermissionFinding('scrape-router', scrapeRouter.namespace));
+  return notices;
+};
 
 const buildProxyPermissionFinding = (where: 'scrape' | 'scrape-router', namespace: string): Finding =>
   createFinding(
@@ -130,13 +130,11 @@ const createPromqlProvider = (
   // If both the app's pods and the router's pods are scraped, each scraper gets half of the bandwidth limit.
   const bytesPerSecond =
     scrape === null || scrapeRouter === null ? MAX_SCRAPE_BYTES_PER_SECOND : MAX_SCRAPE_BYTES_PER_SECOND / 2;
-  const podSources = [
-    ...(scrape === null ? [] : [createAppPodScraper({ ...options, spec: scrape, bytesPerSecond })]),
-    ...(scrapeRouter === null ? [] : [createRouterPodScraper({ ...options, spec: scrapeRouter, bytesPerSecond })]),
-  ];
-  const provider =
-    podSources.length === 0
-      ? prometheusProvider
-      : combineMetricsProviders(podSources, prometheusProvider, options.clock);
-  return provider === null ? null : withMissingLabelDetection(provider);
+  const podSources: PodSource[] = [];
+  if (scrape !== null) podSources.push(createAppPodScraper({ ...options, spec: scrape, bytesPerSecond }));
+  if (scrapeRouter !== null)
+    podSources.push(createRouterPodScraper({ ...options, spec: scrapeRouter, bytesPerSecond }));
+  if (podSources.length > 0)
+    return withMissingLabelDetection(combineMetricsProviders(podSources, prometheusProvider, options.clock));
+  return prometheusProvider === null ? null : withMissingLabelDetection(prometheusProvider);
 };

@@ -143,13 +143,17 @@ export const createAwsLogin = (spec: AwsAuth, deps: AuthDependencies): (() => Pr
     if (keys === null) return assumeRoleFromEnvironment(auth, deps);
     const jobCredentials = createSigV4Credentials(auth, deps, keys, Number.POSITIVE_INFINITY);
     if (keys.session === null) return ok(jobCredentials);
-    const sessionRole =
-      spec.expiresAt === null && getJobOidcTokenUrl(deps) !== null ? await fetchAssumedRoleArn(auth, deps, keys) : null;
-    const assumedCredentials = sessionRole === null ? null : await assumeRoleWithWebIdentity(auth, deps, sessionRole);
-    if (assumedCredentials?.ok !== true)
-      return ok({ ...jobCredentials, end: estimateCredentialExpiry(auth, deps, startedAt) });
-    role = sessionRole;
-    return assumedCredentials;
+
+    const canAssumeRoleAgain = spec.expiresAt === null && getJobOidcTokenUrl(deps) !== null;
+    const sessionRole = canAssumeRoleAgain ? await fetchAssumedRoleArn(auth, deps, keys) : null;
+    if (sessionRole !== null) {
+      const assumedCredentials = await assumeRoleWithWebIdentity(auth, deps, sessionRole);
+      if (assumedCredentials.ok) {
+        role = sessionRole;
+        return assumedCredentials;
+      }
+    }
+    return ok({ ...jobCredentials, end: estimateCredentialExpiry(auth, deps, startedAt) });
   };
 };
 

@@ -123,9 +123,8 @@ export const logInToAzure = async (auth: AzureAuth, deps: AuthDependencies): Pro
   // The login is retried with the public cloud's audience. A federated credential may trust any audience, and
   // azure/login requests the public one in every cloud.
   const publicCredential = await getAzureClientCredential(auth, deps, identity, PUBLIC_CLOUD_AUDIENCE);
-  const retryResult = publicCredential.ok
-    ? await fetchAzureAccessToken(auth, deps, identity, publicCredential.value)
-    : publicCredential;
+  if (!publicCredential.ok) return result;
+  const retryResult = await fetchAzureAccessToken(auth, deps, identity, publicCredential.value);
   return retryResult.ok ? retryResult : result;
 };
 

@@ -45,9 +45,11 @@ export const createCredentialCache = (
       if (usedFraction >= REFRESH_AT_LIFETIME_FRACTION) void renew();
       return ok(cached.credentials);
     },
-    replaceRejected: async (rejected) =>
-      cached !== null && (cached.credentials !== rejected || clock.now() - cached.since < MIN_AGE_FOR_REFRESH_MS)
-        ? ok(cached.credentials)
-        : renew(),
+    replaceRejected: async (rejected) => {
+      if (cached === null) return renew();
+      const isAlreadyReplaced = cached.credentials !== rejected;
+      if (isAlreadyReplaced || clock.now() - cached.since < MIN_AGE_FOR_REFRESH_MS) return ok(cached.credentials);
+      return renew();
+    },
   };
 };

@@ -41,12 +41,13 @@ export const createAuthenticators = (baseDeps: AuthDependencies): Authenticators
   };
   // Searching for fragments of secrets is expensive. A response may be megabytes long, and during a cloud outage a new
   // OIDC token is added every few seconds.
-  const redactWholeSecrets = (text: string): string =>
-    [...secrets].reduce(
-      (redactedText, secret) =>
-        secret.length < MIN_REDACTED_SECRET_LENGTH ? redactedText : redactedText.replaceAll(secret, '***'),
-      text,
-    );
+  const redactWholeSecrets = (text: string): string => {
+    let redactedText = text;
+    for (const secret of secrets) {
+      if (secret.length >= MIN_REDACTED_SECRET_LENGTH) redactedText = redactedText.replaceAll(secret, '***');
+    }
+    return redactedText;
+  };
   const redact: Redactors = {
     whole: redactWholeSecrets,
     pieces: (text) =>
@@ -164,7 +165,8 @@ const createAuthenticatedHttp = (
   // runner does not mask.
   const redactResponse = (response: HttpResult): HttpResult => {
     if (response.kind === 'unreachable') return { ...response, message: redact.pieces(response.message) };
-    return { ...response, body: redact[response.status < 300 ? 'whole' : 'pieces'](response.body) };
+    const body = response.status < 300 ? redact.whole(response.body) : redact.pieces(response.body);
+    return { ...response, body };
   };
   return {
     get: async (url, options) => redactResponse(await sendWithLogin({ method: 'GET', url, body: '', options })),

@@ -30,11 +30,10 @@ const describeMissingLoadInputs = (load: PlannedLoad, jobSpec: LoadSpec | null):
   const needsNoInputs =
     !load.hasUrl && !load.hasHeaders && load.requests.every(({ method }) => isSafeHttpMethod(method));
   if (needsNoInputs) return null;
-  const missing = [
-    (jobSpec === null || !hasSameLoadRequests(load, jobSpec)) && 'the same `load`',
-    load.hasUrl && jobSpec?.url == null && '`load-url`',
-    load.hasHeaders && (jobSpec?.headers.length ?? 0) === 0 && '`load-headers`',
-  ].filter((name) => typeof name === 'string');
+  const missing: string[] = [];
+  if (jobSpec === null || !hasSameLoadRequests(load, jobSpec)) missing.push('the same `load`');
+  if (load.hasUrl && jobSpec?.url == null) missing.push('`load-url`');
+  if (load.hasHeaders && (jobSpec?.headers.length ?? 0) === 0) missing.push('`load-headers`');
   return missing.length === 0 ? null : missing.join(' and ');
 };
 
@@ -42,8 +41,9 @@ const createHeaderNameMatcher = (name: string) => (header: Headers[number]) =>
   header[0].toLowerCase() === name.toLowerCase();
 
 const withDefaultHeaders = (userHeaders: Headers, body: string | null): Headers => {
-  const contentType = body !== null && typeof parseJson(body) === 'object' ? 'application/json' : 'text/plain';
-  const defaults: Headers = [LOAD_MARKER_HEADER, ...(body === null ? [] : [['Content-Type', contentType] as const])];
+  const defaults: Headers[number][] = [LOAD_MARKER_HEADER];
+  if (body !== null)
+    defaults.push(['Content-Type', typeof parseJson(body) === 'object' ? 'application/json' : 'text/plain']);
   return [...userHeaders, ...defaults.filter(([name]) => !userHeaders.some(createHeaderNameMatcher(name)))];
 };
 
@@ -114,13 +114,9 @@ export const createLoadSender = (
     if (plannedRequest === undefined || missing !== null) return { kind: 'unsent', why: `this job needs ${missing}` };
     const body = isSafeHttpMethod(plannedRequest.method) ? null : (jobSpec?.requests[index]?.body ?? null);
     const headers = withDefaultHeaders(load.hasHeaders ? (jobSpec?.headers ?? []) : [], body);
-    return target.kind === 'pod'
-      ? sendLoadRequestToPod(cluster, target, { ...plannedRequest, headers, body }, signal)
-      : sendLoadRequestToUrl(
-          http,
-          jobSpec?.url ?? '',
-          { ...plannedRequest, headers: withCohortHeader(headers, target), body },
-          signal,
-        );
+    const request = { ...plannedRequest, headers, body };
+    if (target.kind === 'pod') return sendLoadRequestToPod(cluster, target, request, signal);
+    const cohortRequest = { ...request, headers: withCohortHeader(headers, target) };
+    return sendLoadRequestToUrl(http, jobSpec?.url ?? '', cohortRequest, signal);
   },
 });

@@ -36,21 +36,18 @@ const isBackendForStableService = ({ service, namespace }: Target, backend: Unkn
  * bytes of the SHA-256 of `match` (pkg/provider/kubernetes/crd at v3.7.10: kubernetes_http.go, and makeServiceKey in
  * kubernetes.go). Once the canary is added, it is named after the Service and port.
  */
-const listSingleBackendServiceNames = ({ kind, metadata, spec }: KubeObject, target: Target): readonly string[] =>
-  kind !== 'IngressRoute'
-    ? []
-    : asArray(asRecord(spec)['routes'])
-        .map(asRecord)
-        .filter(
-          ({ services }) =>
-            asArray(services).length === 1 && isBackendForStableService(target, asRecord(asArray(services)[0])),
-        )
-        .map(({ match }) => {
-          const hash = createHash('sha256')
-            .update(asString(match) ?? '')
-            .digest('hex');
-          return normalizeTraefikName(`${target.namespace}-${metadata.name}-${hash.slice(0, 20)}`);
-        });
+const listSingleBackendServiceNames = ({ kind, metadata, spec }: KubeObject, target: Target): readonly string[] => {
+  if (kind !== 'IngressRoute') return [];
+  const names: string[] = [];
+  for (const route of asArray(asRecord(spec)['routes']).map(asRecord)) {
+    const backends = asArray(route['services']);
+    if (backends.length !== 1 || !isBackendForStableService(target, asRecord(backends[0]))) continue;
+    const match = asString(route['match']) ?? '';
+    const hash = createHash('sha256').update(match).digest('hex');
+    names.push(normalizeTraefikName(`${target.namespace}-${metadata.name}-${hash.slice(0, 20)}`));
+  }
+  return names;
+};
 
 const CRD_SERVICE_NAME_PATTERN = '{{namespace}}-{{service}}-([0-9]+|https?)@kubernetescrd';
 

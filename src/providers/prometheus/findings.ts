@@ -23,17 +23,14 @@ export interface QueryCheckResult {
   readonly raw: readonly LabelledSeries[];
 }
 
-export const buildQueryErrorFinding = (query: BoundQuery, { code, message, isUnauthorised }: QueryProblem): Finding =>
-  code === 'metrics-unreachable'
-    ? createFinding(
-        'metrics-provider-unreachable',
-        'prometheus',
-        `Could not query Prometheus: ${message}.`,
-        isUnauthorised
-          ? "Set a valid token or tenant in `prometheus-headers` (`Authorization: Bearer …`, `X-Scope-OrgID: …`). For basic auth, as on Grafana Cloud, set `username: …` and `password: …` there. For a cloud's managed Prometheus, use `prometheus-login`."
-          : null,
-      )
-    : createFinding('query-rejected', formatQueryLocation(query), `Invalid query: ${message}.`);
+export const buildQueryErrorFinding = (query: BoundQuery, { code, message, isUnauthorised }: QueryProblem): Finding => {
+  if (code !== 'metrics-unreachable')
+    return createFinding('query-rejected', formatQueryLocation(query), `Invalid query: ${message}.`);
+  const advice = isUnauthorised
+    ? "Set a valid token or tenant in `prometheus-headers` (`Authorization: Bearer …`, `X-Scope-OrgID: …`). For basic auth, as on Grafana Cloud, set `username: …` and `password: …` there. For a cloud's managed Prometheus, use `prometheus-login`."
+    : null;
+  return createFinding('metrics-provider-unreachable', 'prometheus', `Could not query Prometheus: ${message}.`, advice);
+};
 
 export const buildFailedQueryCheck = (query: BoundQuery, problem: QueryProblem): QueryCheckResult => ({
   findings: [buildQueryErrorFinding(query, problem)],
@@ -90,16 +87,23 @@ export const explainEmptySelector = async (
   const spellingExplanation = await explainBucketBoundSpelling(runQuery, text, signal);
   if (spellingExplanation !== null) return spellingExplanation;
   const unknownLabels = labels.filter((label) => examples.every((example) => !Object.hasOwn(example, label)));
-  const culprit = unknownLabels.length === 0 ? await findWrongLabelMatcher(runQuery, text, signal) : null;
-  if (culprit !== null)
-    return {
-      text: `${text} matches no series, but the metric exists. ${culprit.text}`,
-      advice: culprit.correction === null ? buildLabelValueAdvice(query, text) : `Use ${culprit.correction}.`,
-      isLasting: culprit.correction !== null,
-    };
+  if (unknownLabels.length === 0) {
+    const wrongMatcher = await findWrongLabelMatcher(runQuery, text, signal);
+    if (wrongMatcher !== null) {
+      const { correction } = wrongMatcher;
+      return {
+        text: `${text} matches no series, but the metric exists. ${wrongMatcher.text}`,
+        advice: correction === null ? buildLabelValueAdvice(query, text) : `Use ${correction}.`,
+        isLasting: correction !== null,
+      };
+    }
+  }
+  const exampleTexts = examples.map((example) =>
+    formatSeriesLabels(Object.entries(example).filter(([label]) => label !== '__name__')),
+  );
   const unknownLabelsText = unknownLabels.length === 0 ? '' : ` Unknown labels: ${unknownLabels.join(', ')}.`;
   return {
-    text: `${text} matches no series, but the metric exists.${unknownLabelsText} Example series: ${examples.map((example) => formatSeriesLabels(Object.entries(example).filter(([label]) => label !== '__name__'))).join('; ')}.`,
+    text: `${text} matches no series, but the metric exists.${unknownLabelsText} Example series: ${exampleTexts.join('; ')}.`,
     advice: unknownLabels.length > 0 ? 'Use labels that exist on the metric.' : buildLabelValueAdvice(query, text),
     isLasting: unknownLabels.length > 0,
   };
@@ -124,10 +128,9 @@ const findSimilarMetricName = async (
   // Only names made of word characters are handled. Other characters are rare, and would need escaping in the regex.
   if (!/^\w{4,200}$/.test(metric)) return null;
   const words = metric.split('_');
-  const oneWordVariants = words.map((_, index) => words.with(index, '[^_]*').join('_'));
-  const namePattern = JSON.stringify(
-    [`${metric}_.+`, `.+_${metric}`, ...(words.length > 1 ? oneWordVariants : [])].join('|'),
-  );
+  const patterns = [`${metric}_.+`, `.+_${metric}`];
+  if (words.length > 1) patterns.push(...words.map((_, index) => words.with(index, '[^_]*').join('_')));
+  const namePattern = JSON.stringify(patterns.join('|'));
   const response = await runQuery(
     `topk(${MAX_SIMILAR_METRIC_NAMES}, count by (__name__) ({__name__=~${namePattern}}))`,
     null,

@@ -5,7 +5,13 @@ import type { Http } from '../../ports/http.ts';
 import { decodePercentEncoding } from '../../util/percent-encoding.ts';
 import { createSecretRedactor } from '../../util/redact.ts';
 import type { Ms } from '../../util/units.ts';
-import { type PrometheusQueryResult, parsePrometheusResponse, type RunQuery } from './response.ts';
+import { problem } from '../../util/units.ts';
+import {
+  createUnreachableProblem,
+  type PrometheusQueryResult,
+  parsePrometheusResponse,
+  type RunQuery,
+} from './response.ts';
 
 const TIMEOUT_MS = 10_000;
 
@@ -53,7 +59,7 @@ export const createPrometheusQueryRunner = (options: QueryOptions): RunQuery => 
       result = await send(withNoCache(), signal);
     }
     const { answer } = result;
-    return answer.ok ? answer : { ok: false, problem: { ...answer.problem, message: redact(answer.problem.message) } };
+    return answer.ok ? answer : problem({ ...answer.problem, message: redact(answer.problem.message) });
   };
 };
 
@@ -71,7 +77,7 @@ const withQueryParameter = (url: URL, name: string, value: string): URL => {
 };
 
 const buildUnreachableResult = (message: string, retryAfterMs: Ms | null = null): RawQueryResult => ({
-  answer: { ok: false, problem: { code: 'metrics-unreachable', message, retryAfterMs } },
+  answer: createUnreachableProblem(message, retryAfterMs),
   body: null,
 });
 

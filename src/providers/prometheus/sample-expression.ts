@@ -77,12 +77,12 @@ const parseSuccessRatioQuery = (
   );
   if (successMatchers.length === 0 || successMatchers.some(({ label }) => FIXED_VALUE_LABELS.includes(label)))
     return null;
+  let allCodesSelector = text;
+  for (const matcher of successMatchers)
+    allCodesSelector = allCodesSelector.replace(matcher.text, () => `${matcher.label}!=""`);
   return {
     part: text,
-    all: successMatchers.reduce(
-      (selectorText, { text, label }) => selectorText.replace(text, () => `${label}!=""`),
-      text,
-    ),
+    all: allCodesSelector,
     shown: `${part.value.metric ?? ''}{${successMatchers.map(({ text }) => text).join(', ')}}`,
   };
 };
@@ -160,11 +160,9 @@ export const sampleExpressionCounters = async (
   const range = `${Math.max(1_000, Math.round(to - from))}ms`;
   const responses = await Promise.all(counters.map(({ text }) => runQuery(buildRangeQuery(text, range), to, signal)));
   // A failed query could hide requests, so the whole sample counts as no data.
-  if (responses.length === 0 || responses.some((response) => !response.ok))
+  if (responses.length === 0 || !responses.every((response) => response.ok))
     return createNoDataSample({ metric, arm }, 'empty');
-  const requests = responses.flatMap((response) =>
-    response.ok ? toCounterSeries(response.value.series, replicaLabels) : [],
-  );
+  const requests = responses.flatMap(({ value }) => toCounterSeries(value.series, replicaLabels));
   // A query for errors has no series for a version that never failed, so the version's other selectors are tried
   // instead.
   const fallbackTargets =

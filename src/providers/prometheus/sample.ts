@@ -1,6 +1,7 @@
 import type { BoundQuery, Sample } from '../../model/sample.ts';
 import { buildRangeQuery, type LabelledSeries, toHistogramSumSelector } from '../../promql/selectors.ts';
 import type { Ms } from '../../util/units.ts';
+import { ok } from '../../util/units.ts';
 import { createErrorSample, createInvalidMetricSample, createNoDataSample } from '../samples.ts';
 import type { PrometheusQueryResult, RunQuery } from './response.ts';
 import { sampleExpressionCounters, sampleFullAndShortenedRange } from './sample-expression.ts';
@@ -39,10 +40,11 @@ export const samplePrometheusQuery = (
   to: Ms,
   signal: AbortSignal,
 ): Promise<Sample> => {
-  if (query.kind === 'measured')
-    return query.counters === true || query.points === true
-      ? sampleExpressionCounters(runQuery, query, { from, to, signal })
-      : sampleFullAndShortenedRange(runQuery, query, to, signal);
+  if (query.kind === 'measured') {
+    if (query.counters === true || query.points === true)
+      return sampleExpressionCounters(runQuery, query, { from, to, signal });
+    return sampleFullAndShortenedRange(runQuery, query, to, signal);
+  }
   const lookback = query.kind === 'latency' ? HISTOGRAM_LOOKBACK_MS : COUNTER_LOOKBACK_MS;
   const range = `${Math.max(0, Math.round(to - from)) + lookback}ms`;
   const fetchRaw: FetchRawPoints = (selector) => runQuery(buildRangeQuery(selector, range), to, signal);
@@ -78,16 +80,11 @@ export const fetchQueryHistory = async (
   from: Ms,
   to: Ms,
   signal: AbortSignal,
-): Promise<readonly Sample[]> =>
-  query.kind === 'measured'
-    ? []
-    : [
-        await sampleCountersOrHistogram(
-          query,
-          (selector) => fetchHistoryInChunks(runQuery, selector, from, to, signal),
-          from,
-        ),
-      ];
+): Promise<readonly Sample[]> => {
+  if (query.kind === 'measured') return [];
+  const fetchRaw: FetchRawPoints = (selector) => fetchHistoryInChunks(runQuery, selector, from, to, signal);
+  return [await sampleCountersOrHistogram(query, fetchRaw, from)];
+};
 
 /**
  * Reads history from the newest chunk to the oldest. If one chunk fails, the whole read fails, because the gap would
@@ -111,7 +108,7 @@ const fetchHistoryInChunks = async (
       pointCount += series.points.length;
     }
   }
-  return { ok: true, value: { type: 'matrix', series: allSeries } };
+  return ok({ type: 'matrix', series: allSeries });
 };
 
 const sampleCountersOrHistogram = (query: CounterQuery, fetchRaw: FetchRawPoints, oldest: Ms): Promise<Sample> =>
@@ -130,15 +127,10 @@ const sampleRequestsAndFailures = async (
   if (!requests.ok) return createErrorSample(query, requests.problem);
   if (!failures.ok) return createErrorSample(query, failures.problem);
   const requestSeries = toCounterSeries(requests.value.series, replicaLabels, query.named);
-  return (
-    detectEmptyOrStaleSeries(query, requestSeries, oldest) ?? {
-      metric,
-      arm,
-      kind: 'counters',
-      requests: requestSeries,
-      failures: toCounterSeries(failures.value.series, replicaLabels),
-    }
-  );
+  const noDataSample = detectEmptyOrStaleSeries(query, requestSeries, oldest);
+  if (noDataSample !== null) return noDataSample;
+  const failureSeries = toCounterSeries(failures.value.series, replicaLabels);
+  return { metric, arm, kind: 'counters', requests: requestSeries, failures: failureSeries };
 };
 
 export const NO_BOUNDS_MESSAGE =

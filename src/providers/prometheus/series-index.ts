@@ -40,7 +40,7 @@ export const createPrometheusSeriesIndex = (runQuery: RunQuery, signal: AbortSig
       const countQuery = `count by (${quoteLabelNameIfNeeded(label)}) (${buildMetricSelector(metric, matchers)})`;
       const series = await fetchSeries(`topk(${MAX_LABEL_VALUES}, ${countQuery})`);
       if (series === null || series.length >= MAX_LABEL_VALUES) return null;
-      return series.flatMap(({ labels }) => (Object.hasOwn(labels, label) ? (labels[label] ?? []) : []));
+      return series.filter(({ labels }) => Object.hasOwn(labels, label)).flatMap(({ labels }) => labels[label] ?? []);
     },
   };
 };

@@ -39,15 +39,16 @@ export const toHistogramBucketSeries = (
 ): readonly BucketSeries[] => {
   const validSeries = dropInvalidCounterPoints(rawSeries);
   const getSeriesId = createSeriesIdFunction(validSeries, [...replicaLabels, 'le']);
-  return groupSeriesByKey(validSeries, ({ labels }) =>
-    JSON.stringify([getSeriesId(labels), String(parseBucketUpperBound(labels))]),
-  ).flatMap(([first, ...rest]) => {
-    const bound = parseBucketUpperBound(first.labels);
-    const { labels } = first;
-    return bound === null
-      ? []
-      : [{ id: getSeriesId(labels), pod: labels['pod'] ?? null, bound, points: mergeReplicaPoints([first, ...rest]) }];
-  });
+  const getBucketKey = ({ labels }: LabelledSeries): string =>
+    JSON.stringify([getSeriesId(labels), String(parseBucketUpperBound(labels))]);
+  const buckets: BucketSeries[] = [];
+  for (const group of groupSeriesByKey(validSeries, getBucketKey)) {
+    const [{ labels }] = group;
+    const bound = parseBucketUpperBound(labels);
+    if (bound === null) continue;
+    buckets.push({ id: getSeriesId(labels), pod: labels['pod'] ?? null, bound, points: mergeReplicaPoints(group) });
+  }
+  return buckets;
 };
 
 /**
@@ -109,7 +110,7 @@ const groupSeriesByKey = (
     if (group === undefined) groups.set(key, [series]);
     else group.push(series);
   }
-  const compareStrings = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
+  const compareStrings = (a: string, b: string): number => Number(a > b) - Number(a < b);
   return [...groups]
     .sort(([a], [b]) => compareStrings(a, b))
     .map(([, group]) =>
@@ -134,7 +135,9 @@ const mergeReplicaPoints = ([first, ...rest]: ReplicaGroup): Points => {
  * is dropped too.
  */
 const dropInvalidCounterPoints = (allSeries: readonly LabelledSeries[]): readonly LabelledSeries[] =>
-  allSeries.flatMap(({ labels, points }) => {
-    const counts = points.filter(([, value]) => Number.isFinite(value) && value >= 0);
-    return counts.length === 0 ? [] : [{ labels, points: counts }];
-  });
+  allSeries
+    .map(({ labels, points }) => ({
+      labels,
+      points: points.filter(([, value]) => Number.isFinite(value) && value >= 0),
+    }))
+    .filter(({ points }) => points.length > 0);

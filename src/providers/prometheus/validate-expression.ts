@@ -51,60 +51,59 @@ export const checkExpressionQuery = async (
   const { type } = response.value;
   if (type === 'matrix')
     return buildFailedQueryCheck(query, { code: 'metric-invalid', message: RANGE_VECTOR_MESSAGE, retryAfterMs: null });
-  const rawSeries = raw.flatMap((rawResult) => (rawResult.ok ? rawResult.value.series : []));
+  const seriesBySelector = raw.map((rawResult) => (rawResult.ok ? rawResult.value.series : []));
+  const rawSeries = seriesBySelector.flat();
   const series = deduplicateReplicaSeries(response.value.series, query.replicaLabels);
   if (series.length > 1) return { findings: [buildSeveralSeriesFinding(query, series)], raw: rawSeries };
+
   const value = series[0]?.points[0]?.[1];
   const emptySelectors = selectors.filter((_, index) => isEmptyQueryResult(raw[index]));
-  if (value !== undefined) {
-    const hiddenDiagnosis =
-      emptySelectors.length === 0
-        ? EMPTY_DIAGNOSIS
-        : await checkHiddenEmptySelectors(runQuery, query, emptySelectors, signal);
-    const seriesBySelector = raw.map((rawResult) => (rawResult.ok ? rawResult.value.series : []));
-    const failures = checkFailureOnlySelectors(
-      query,
-      selectors.map((selector, index) => ({ selector, found: seriesBySelector[index] ?? [] })),
-    );
-    const matcherChecks =
-      value > (query.limits?.max ?? value)
-        ? [checkMatcherExcludesFailures, checkMatcherExcludesSuccesses]
-        : [checkMatcherExcludesFailures];
-    const matcherFindings = selectors.flatMap(({ text }, index) =>
-      matcherChecks.flatMap((checkMatchers) =>
-        checkMatchers(formatQueryLocation(query), text, seriesBySelector[index] ?? []),
-      ),
-    );
-    const valueFindings = Number.isFinite(value)
-      ? [...checkStableWithinThreshold(query, value), ...checkMaxIncreaseHasBaseline(query, value)]
-      : [(await findScalarWithSeveralSeries(runQuery, query, signal)) ?? buildQueryNanFinding(query, value)];
-    return {
-      ...hiddenDiagnosis,
-      findings: [...valueFindings, ...hiddenDiagnosis.findings, ...failures, ...matcherFindings],
-      raw: rawSeries,
-    };
+  if (value === undefined) {
+    const finding = await explainMissingQueryValue(runQuery, query, emptySelectors, rawSeries, signal);
+    return { findings: [finding], raw: rawSeries };
   }
-  const explanations = await Promise.all(
-    emptySelectors.map((selector) => explainEmptySelector(runQuery, query, selector, signal)),
-  );
+
+  const hiddenDiagnosis =
+    emptySelectors.length === 0
+      ? EMPTY_DIAGNOSIS
+      : await checkHiddenEmptySelectors(runQuery, query, emptySelectors, signal);
+  const findings: Finding[] = [];
+  if (Number.isFinite(value)) {
+    findings.push(...checkStableWithinThreshold(query, value), ...checkMaxIncreaseHasBaseline(query, value));
+  } else {
+    const scalarFinding = await findScalarWithSeveralSeries(runQuery, query, signal);
+    findings.push(scalarFinding ?? buildQueryNanFinding(query, value));
+  }
+  const selectorResults = selectors.map((selector, index) => ({ selector, found: seriesBySelector[index] ?? [] }));
+  findings.push(...hiddenDiagnosis.findings, ...checkFailureOnlySelectors(query, selectorResults));
+
+  const where = formatQueryLocation(query);
+  const isAboveMax = value > (query.limits?.max ?? value);
+  for (const { selector, found } of selectorResults) {
+    findings.push(...checkMatcherExcludesFailures(where, selector.text, found));
+    if (isAboveMax) findings.push(...checkMatcherExcludesSuccesses(where, selector.text, found));
+  }
+  return { ...hiddenDiagnosis, findings, raw: rawSeries };
+};
+
+/** Builds the finding for a PromQL expression that returns no value for stable, naming the most likely cause. */
+const explainMissingQueryValue = async (
+  runQuery: RunQuery,
+  query: MeasuredQuery,
+  emptySelectors: readonly SelectorText[],
+  rawSeries: readonly LabelledSeries[],
+  signal: AbortSignal,
+): Promise<Finding> => {
   const message = 'The query has no data for stable.';
-  if (explanations.length > 0)
-    return {
-      findings: [
-        await addNoSuccessesExplanation(runQuery, query, buildQueryNoDataFinding(query, message, explanations), signal),
-      ],
-      raw: rawSeries,
-    };
+  if (emptySelectors.length > 0) {
+    const explanations = await Promise.all(
+      emptySelectors.map((selector) => explainEmptySelector(runQuery, query, selector, signal)),
+    );
+    return addNoSuccessesExplanation(runQuery, query, buildQueryNoDataFinding(query, message, explanations), signal);
+  }
   const hasTooFewSamples = rawSeries.length > 0 && rawSeries.every(({ points }) => points.length < 2);
-  const rangeFinding = hasTooFewSamples ? null : findRangeTooShortForRate(query, rawSeries);
-  return {
-    findings: [
-      hasTooFewSamples
-        ? buildTooFewSamplesFinding(query, message)
-        : (rangeFinding ?? buildEmptyResultFinding(query, message)),
-    ],
-    raw: rawSeries,
-  };
+  if (hasTooFewSamples) return buildTooFewSamplesFinding(query, message);
+  return findRangeTooShortForRate(query, rawSeries) ?? buildEmptyResultFinding(query, message);
 };
 
 /**
@@ -265,14 +264,15 @@ const ALERT_METRIC_NAMES: readonly (string | null)[] = ['ALERTS', 'ALERTS_FOR_ST
  */
 const checkHiddenEmptySelectors = async (
   runQuery: RunQuery,
-  query: BoundQuery & { readonly kind: 'measured' },
+  query: MeasuredQuery,
   emptySelectors: readonly SelectorText[],
   signal: AbortSignal,
 ): Promise<SelectorDiagnosis> => {
   const texts = emptySelectors.map(({ text }) => text);
-  const others = listQuerySelectors(query.query).flatMap(({ text }) =>
-    texts.includes(text) ? [] : (tryCompileSelector(text) ?? []),
-  );
+  const others = listQuerySelectors(query.query)
+    .filter(({ text }) => !texts.includes(text))
+    .map(({ text }) => tryCompileSelector(text))
+    .filter((selector) => selector !== null);
   const seriesIndex = createPrometheusSeriesIndex(runQuery, signal);
   const diagnoses = texts.map(async (text) => {
     const selector = toleratesEmptySelector(query.query, text, () => false) ? null : tryCompileSelector(text);
@@ -305,7 +305,7 @@ const MULTIPLIED_BY_ZERO = /^[(\s]*0\s*\*|\*\s*0[)\s]*$/;
  * exempt, because the canary also exports them from the start.
  */
 const checkFailureOnlySelectors = (
-  query: BoundQuery & { readonly kind: 'measured' },
+  query: MeasuredQuery,
   series: readonly { readonly selector: SelectorText; readonly found: readonly LabelledSeries[] }[],
 ): readonly Finding[] => {
   const zeroFilledSelectors = zeroFillErrorSeries(query.query)?.selectors ?? [];

@@ -96,13 +96,10 @@ const suggestNearestBucketBounds = (bound: number, bounds: readonly ReadonlySet<
   const sharedBounds = [...(bounds[0] ?? [])].filter(
     (candidate) => bounds.every((histogramBounds) => histogramBounds.has(candidate)) && Number.isFinite(candidate),
   );
-  const below = sharedBounds
-    .filter((candidate) => candidate < bound)
-    .reduce<number | null>((best, candidate) => Math.max(best ?? candidate, candidate), null);
-  const above = sharedBounds
-    .filter((candidate) => candidate > bound)
-    .reduce<number | null>((best, candidate) => Math.min(best ?? candidate, candidate), null);
-  const nearest = [below, above].filter((candidate) => candidate !== null);
+  const sortedBounds = sharedBounds.toSorted((a, b) => a - b);
+  const below = sortedBounds.findLast((candidate) => candidate < bound);
+  const above = sortedBounds.find((candidate) => candidate > bound);
+  const nearest = [below, above].filter((candidate) => candidate !== undefined);
   return nearest.length === 0
     ? 'Its series have no bucket boundary in common.'
     : `Use an existing boundary. Nearest: ${nearest.join(' and ')}.`;

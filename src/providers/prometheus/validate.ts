@@ -93,16 +93,17 @@ const checkRequestsAndFailuresQuery = async (
     runQuery(buildRangeQuery(query.requests, PREFLIGHT_QUERY_RANGE), null, signal),
     runQuery(buildRangeQuery(query.failures, PREFLIGHT_QUERY_RANGE), null, signal),
   ]);
-  const problems = [requests, failures].flatMap((response) =>
-    response.ok ? [] : [buildQueryErrorFinding(query, response.problem)],
-  );
-  if (!requests.ok || problems.length > 0) return { findings: problems, raw: [] };
+  if (!requests.ok || !failures.ok) {
+    const failedResponses = [requests, failures].filter((response) => !response.ok);
+    return { findings: failedResponses.map(({ problem }) => buildQueryErrorFinding(query, problem)), raw: [] };
+  }
   const raw = requests.value.series;
-  if (raw.length > 0)
-    return {
-      ...(isEmptyQueryResult(failures) ? await checkEmptyFailuresSelector(runQuery, query, signal) : EMPTY_DIAGNOSIS),
-      raw,
-    };
+  if (raw.length > 0) {
+    const diagnosis = isEmptyQueryResult(failures)
+      ? await checkEmptyFailuresSelector(runQuery, query, signal)
+      : EMPTY_DIAGNOSIS;
+    return { ...diagnosis, raw };
+  }
   const explanations = await Promise.all(
     listQuerySelectors(query.requests).map((selector) => explainEmptySelector(runQuery, query, selector, signal)),
   );

@@ -39,14 +39,11 @@ const buildPodListFailedFinding = (
   { problem }: ScrapeRound & { readonly kind: 'unlisted' },
 ): Finding => {
   const message = `Could not find ${source.whose}: ${problem.message}.`;
-  return problem.kind === 'forbidden' || problem.kind === 'unauthorised'
-    ? createFinding(
-        'scrape-forbidden',
-        source.name,
-        message,
-        'Grant `list` on `pods`. With `scrape-router`, also grant `get` on `services`.',
-      )
-    : createFinding('scrape-unreachable', source.name, message);
+  if (problem.kind === 'forbidden' || problem.kind === 'unauthorised') {
+    const advice = 'Grant `list` on `pods`. With `scrape-router`, also grant `get` on `services`.';
+    return createFinding('scrape-forbidden', source.name, message, advice);
+  }
+  return createFinding('scrape-unreachable', source.name, message);
 };
 
 const buildNoPodRespondedFinding = (source: ScrapeSourceInfo, { silent, postponed }: CompletedRound): Finding => {
@@ -66,16 +63,12 @@ const buildNoPodRespondedFinding = (source: ScrapeSourceInfo, { silent, postpone
 const checkPodsHaveMetricsEndpoint = (
   source: ScrapeSourceInfo,
   { unknown, pods }: CompletedRound,
-): readonly Finding[] =>
-  unknown[0] === undefined
-    ? []
-    : [
-        createFinding(
-          'scrape-partial',
-          source.name,
-          `${unknown.length} of ${unknown.length + pods} pods cannot be scraped. ${unknown[0]}`,
-        ),
-      ];
+): readonly Finding[] => {
+  const [firstError] = unknown;
+  if (firstError === undefined) return [];
+  const message = `${unknown.length} of ${unknown.length + pods} pods cannot be scraped. ${firstError}`;
+  return [createFinding('scrape-partial', source.name, message)];
+};
 
 const checkAllPodsResponded = (source: ScrapeSourceInfo, { silent, readings }: CompletedRound): readonly Finding[] => {
   const [first] = silent;

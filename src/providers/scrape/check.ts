@@ -4,6 +4,7 @@ import type { CompiledSelector } from '../../promql/selectors.ts';
 import {
   checkEmptySelector,
   describeEmptyFailuresSelector,
+  EMPTY_DIAGNOSIS,
   type LabelTest,
   type SelectorDiagnosis,
   type SeriesIndex,
@@ -49,9 +50,9 @@ export const discoverMetricOnPods = async (
 ): Promise<MetricDiscovery> => {
   const { metric } = query;
   const selectorTexts = query.kind === 'latency' ? [query.histogram] : [query.requests, query.failures];
-  const syntaxErrors = selectorTexts.map(selectors).flatMap((selector) => (selector.ok ? [] : [selector.problem]));
-  if (syntaxErrors[0] !== undefined)
-    return { metric, has: false, findings: [buildInvalidQueryFinding(query, syntaxErrors[0])] };
+  const invalidSelector = selectorTexts.map(selectors).find((selector) => !selector.ok);
+  if (invalidSelector !== undefined)
+    return { metric, has: false, findings: [buildInvalidQueryFinding(query, invalidSelector.problem)] };
   // A failed scrape is reported once for the pods, not once for each metric.
   if (round?.kind !== 'read' || round.readings.length === 0) return { metric, has: false, findings: [] };
   const selector = selectors(getRequiredSelector(query).text);
@@ -85,10 +86,11 @@ const checkEmptyFailuresSelector = async (
   readings: readonly PodScrape[],
   selectors: SelectorCompiler,
 ): Promise<SelectorDiagnosis> => {
-  const failures = query.kind === 'counted' ? selectors(query.failures) : null;
-  const hasFailureSeries =
-    failures?.ok !== true || readings.some((reading) => listMatchingScrapedSeries(failures.value, reading).length > 0);
-  if (hasFailureSeries) return { findings: [], notices: [] };
+  if (query.kind !== 'counted') return EMPTY_DIAGNOSIS;
+  const failures = selectors(query.failures);
+  if (!failures.ok) return EMPTY_DIAGNOSIS;
+  const hasFailureSeries = readings.some((reading) => listMatchingScrapedSeries(failures.value, reading).length > 0);
+  if (hasFailureSeries) return EMPTY_DIAGNOSIS;
   return checkEmptySelector(
     createScrapedSeriesIndex(readings),
     describeEmptyFailuresSelector(query.metric, failures.value, requests),
@@ -173,10 +175,10 @@ export const createScrapedSeriesIndex = (readings: readonly PodScrape[]): Series
   return {
     has: async (metric, matchers) =>
       listMetricSeries(metric).some(({ labels }) => matchesAllLabelTests(labels, matchers)) ? 'now' : 'never',
-    labels: async (metric, matchers) =>
-      new Map(
-        listMetricSeries(metric).flatMap(({ labels }) => (matchesAllLabelTests(labels, matchers) ? [...labels] : [])),
-      ),
+    labels: async (metric, matchers) => {
+      const matchingSeries = listMetricSeries(metric).filter(({ labels }) => matchesAllLabelTests(labels, matchers));
+      return new Map(matchingSeries.flatMap(({ labels }) => [...labels]));
+    },
     values: async (metric, label, matchers) => {
       const counts = new Map<string, number>();
       for (const { labels } of listMetricSeries(metric)) {

@@ -101,12 +101,15 @@ export const createScrapedCounterTracker = (compile: SelectorCompiler): ScrapedC
 export const listMatchingScrapedSeries = (
   selector: Omit<CompiledSelector, 'text' | 'labels'>,
   { endpoint, series }: Pick<PodScrape, 'endpoint' | 'series'>,
-): readonly ScrapedSeries[] =>
-  series.flatMap((sample) => {
-    if (!selector.matchesName(sample.name)) return [];
+): readonly ScrapedSeries[] => {
+  const matchingSeries: ScrapedSeries[] = [];
+  for (const sample of series) {
+    if (!selector.matchesName(sample.name)) continue;
     const labels = withTargetLabels(sample.labels, endpoint);
-    return selector.matchesLabels(labels) ? [{ name: sample.name, labels, value: sample.value }] : [];
-  });
+    if (selector.matchesLabels(labels)) matchingSeries.push({ name: sample.name, labels, value: sample.value });
+  }
+  return matchingSeries;
+};
 
 /**
  * Adds target labels as Prometheus does without `honor_labels`. They take precedence, and a conflicting exposed label
@@ -161,8 +164,9 @@ const extractLatestPoints = <Kind extends Series>(
       pod: endpoint.pod,
       points: [[at, value]],
     });
-    const seriesKey = converted === null ? '' : getSeriesKey(converted);
-    if (converted === null || seriesByKey.has(seriesKey)) continue;
+    if (converted === null) continue;
+    const seriesKey = getSeriesKey(converted);
+    if (seriesByKey.has(seriesKey)) continue;
     const isNew = previousScrape !== undefined && previousScrape.at < at && !ids.has(seriesKey);
     seriesByKey.set(
       seriesKey,
@@ -186,7 +190,8 @@ const toCounterSeries: SeriesConverter<Series>['toSeries'] = (labels, name, rest
 
 const toBucketSeries: SeriesConverter<BucketSeries>['toSeries'] = (labels, name, rest) => {
   const le = labels.get('le') ?? '';
-  const bound = /^\+?inf$/i.test(le) ? Number.POSITIVE_INFINITY : Number(le === '' ? Number.NaN : le);
+  if (le === '') return null;
+  const bound = /^\+?inf$/i.test(le) ? Number.POSITIVE_INFINITY : Number(le);
   const labelsWithoutLe = new Map([...labels].filter(([label]) => label !== 'le'));
   return Number.isNaN(bound) ? null : { id: buildSeriesId(labelsWithoutLe, name), bound, ...rest };
 };
@@ -196,6 +201,7 @@ const toBucketSeries: SeriesConverter<BucketSeries>['toSeries'] = (labels, name,
  * direct scrape they come from the pod and distinguish its counters.
  */
 const buildSeriesId = (labels: ScrapedSeries['labels'], name: string | null): string => {
-  const entries = [...labels, ...(name === null ? [] : [['__name__', name] as const])];
+  const entries = [...labels];
+  if (name !== null) entries.push(['__name__', name]);
   return JSON.stringify(entries.sort(([a], [b]) => (a < b ? -1 : 1)));
 };

@@ -137,5 +137,7 @@ const RESERVED_ADDRESSES = createReservedAddressList();
 const getSafePodIp = (pod: KubeObject): string | null => {
   const ip = asBuiltInKind('Pod', pod).status?.podIP ?? '';
   const family = isIP(ip);
-  return family === 0 || RESERVED_ADDRESSES.check(ip, family === 4 ? 'ipv4' : 'ipv6') ? null : ip;
+  if (family === 0) return null;
+  const isReserved = RESERVED_ADDRESSES.check(ip, family === 4 ? 'ipv4' : 'ipv6');
+  return isReserved ? null : ip;
 };

@@ -1,4 +1,5 @@
 import { createFinding, type Finding } from '../../findings/finding.ts';
+import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import {
   createListRef,
   createObjectRef,
@@ -91,9 +92,9 @@ const createServicePodLister = (
   };
 };
 
-const formatServiceSelector = ({ spec }: KubeObject): string | null => {
-  const selector: unknown = typeof spec === 'object' && spec !== null && 'selector' in spec ? spec.selector : null;
-  if (typeof selector !== 'object' || selector === null) return null;
+const formatServiceSelector = (service: KubeObject): string | null => {
+  const selector = asBuiltInKind('Service', service).spec?.selector;
+  if (selector == null) return null;
   return Object.entries(selector)
     .map(([label, value]) => `${label}=${value}`)
     .join(',');

@@ -65,17 +65,22 @@ export const createPodReader = ({ http, cluster }: PodReaderOptions): PodReader 
       directResult.kind === 'answer' &&
       directResult.series.length > 0 &&
       (proxiedResult.kind !== 'answer' || areScrapesFromSamePod(directResult, proxiedResult));
-    if (isDirectUsable || proxiedResult.kind === 'answer') accessMode ??= isDirectUsable ? 'direct' : 'proxied';
-    return isDirectUsable ? directResult : proxiedResult;
+    if (isDirectUsable) {
+      accessMode ??= 'direct';
+      return directResult;
+    }
+    if (proxiedResult.kind === 'answer') accessMode ??= 'proxied';
+    return proxiedResult;
   };
   return {
     way: () => accessMode,
     read: async (endpoint, signal) => {
       if (accessMode === null) return scrapeBothWays(endpoint, signal);
-      const directResult =
-        accessMode === 'direct' ? await scrapeByPodIp(http, endpoint, TIMEOUT_MS.direct, signal) : null;
-      // A response that is too large when scraped directly would also be too large through the proxy.
-      if (directResult?.kind === 'answer' || directResult?.bytes === MAX_SCRAPE_BODY_BYTES) return directResult;
+      if (accessMode === 'direct') {
+        const directResult = await scrapeByPodIp(http, endpoint, TIMEOUT_MS.direct, signal);
+        // A response that is too large when scraped directly would also be too large through the proxy.
+        if (directResult.kind === 'answer' || directResult.bytes === MAX_SCRAPE_BODY_BYTES) return directResult;
+      }
       return scrapeThroughApiProxy(cluster, endpoint, TIMEOUT_MS.proxied, signal);
     },
   };
@@ -136,10 +141,11 @@ const scrapeThroughApiProxy = async (
     : toProxyScrapeError(response);
 };
 
-const toProxyScrapeError = (failure: CallProblem): PodScrapeResult =>
-  failure.kind === 'forbidden' || failure.kind === 'unauthorised'
-    ? createScrapeError('forbidden', failure.message)
-    : createScrapeError('unreachable', failure.message, failure.kind === 'throttled' ? failure.retryAfterMs : null);
+const toProxyScrapeError = (failure: CallProblem): PodScrapeResult => {
+  if (failure.kind === 'forbidden' || failure.kind === 'unauthorised')
+    return createScrapeError('forbidden', failure.message);
+  return createScrapeError('unreachable', failure.message, failure.kind === 'throttled' ? failure.retryAfterMs : null);
+};
 
 const parseScrapeResponse = (status: number, body: string): PodScrapeResult => {
   const bytes = Buffer.byteLength(body);

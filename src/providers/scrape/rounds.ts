@@ -1,7 +1,8 @@
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { Clock } from '../../ports/clock.ts';
 import type { CallProblem, CallResult } from '../../ports/cluster.ts';
-import type { Ms } from '../../util/units.ts';
+import type { Ms, Result } from '../../util/units.ts';
+import { ok, problem } from '../../util/units.ts';
 import type { ExpositionSample } from '../exposition.ts';
 import type { ScrapeByteBudget } from './budget.ts';
 import type { PodMetricsEndpoint, ScrapeEndpointSpec } from './endpoint.ts';
@@ -30,13 +31,18 @@ export interface PodScrape {
   readonly series: readonly ExpositionSample[];
 }
 
+interface FailedPodScrape {
+  readonly pod: string;
+  readonly problem: PodScrapeError;
+}
+
 export type ScrapeRound =
   | { readonly kind: 'unlisted'; readonly problem: CallProblem }
   | {
       readonly kind: 'read';
       readonly readings: readonly PodScrape[];
       /** The pods whose scrape failed, each with its error. */
-      readonly silent: readonly { readonly pod: string; readonly problem: PodScrapeError }[];
+      readonly silent: readonly FailedPodScrape[];
       /** An error sentence for each pod whose metrics endpoint could not be determined. */
       readonly unknown: readonly string[];
       /** The number of running pods that have a known metrics endpoint. */
@@ -84,9 +90,9 @@ export const createScrapeScheduler = (options: ScrapeSchedulerOptions): ScrapeSc
     const endpointResults = listResult.value
       .filter((pod) => !hasPodTerminated(pod))
       .map((pod) => resolvePodMetricsEndpoint(pod, options.spec));
-    const endpoints = endpointResults.flatMap((result) => (result.ok ? [result.value] : []));
+    const endpoints = endpointResults.filter((result) => result.ok).map(({ value }) => value);
     forgetRemovedPods(stateByPod, endpoints);
-    const unknown = endpointResults.flatMap((result) => (result.ok ? [] : [result.problem]));
+    const unknown = endpointResults.filter((result) => !result.ok).map((result) => result.problem);
     return {
       kind: 'read',
       ...(await scrapeLongestWaitingPods(options, stateByPod, endpoints, signal)),
@@ -146,20 +152,18 @@ const scrapeLongestWaitingPods = async (
   const getState = ({ id }: PodMetricsEndpoint): PodScrapeState => stateByPod.get(id) ?? NEVER_SCRAPED;
   const waiting = endpoints.toSorted((a, b) => getState(a).number - getState(b).number).slice(0, MAX_PODS_PER_ROUND);
   const withinBudget = waiting.filter((endpoint) => budget.take(getState(endpoint).bytes));
-  const scrapePod = async (
-    endpoint: PodMetricsEndpoint,
-  ): Promise<PodScrape | { readonly pod: string; readonly problem: PodScrapeError }> => {
+  const scrapePod = async (endpoint: PodMetricsEndpoint): Promise<Result<PodScrape, FailedPodScrape>> => {
     const previousState = getState(endpoint);
     const number = Math.max(0, ...[...stateByPod.values()].map((state) => state.number)) + 1;
     stateByPod.set(endpoint.id, { ...previousState, number });
     const result = await reader.read(endpoint, signal);
     budget.settle(previousState.bytes, result.bytes);
     if (result.bytes > 0) stateByPod.set(endpoint.id, { ...previousState, number, bytes: result.bytes });
-    if (result.kind === 'problem') return { pod: endpoint.pod, problem: result.problem };
+    if (result.kind === 'problem') return problem({ pod: endpoint.pod, problem: result.problem });
     // Two scrapes of a pod must never have the same timestamp, even if the clock stalls or goes backwards.
     const at = Math.max(clock.now(), previousState.readAt + 1);
     stateByPod.set(endpoint.id, { number, readAt: at, bytes: result.bytes });
-    return { endpoint, at, bytes: result.bytes, series: result.series };
+    return ok({ endpoint, at, bytes: result.bytes, series: result.series });
   };
   // A single pod is scraped first to choose between direct and proxied access. Trying both on every pod would double
   // the load.
@@ -167,18 +171,18 @@ const scrapeLongestWaitingPods = async (
   const results = await Promise.all(probePods.map(scrapePod));
   results.push(...(await Promise.all(withinBudget.slice(probePods.length).map(scrapePod))));
   return {
-    readings: results.filter((result) => 'series' in result),
-    silent: results.filter((result) => 'problem' in result),
+    readings: results.filter((result) => result.ok).map(({ value }) => value),
+    silent: results.filter((result) => !result.ok).map((result) => result.problem),
     postponed: waiting.length - withinBudget.length,
   };
 };
 
 /** Returns the time needed to scrape every pod once, or null if no pod was scraped. */
 export const computePodScrapeInterval = (rounds: readonly ScrapeRound[]): Ms | null => {
-  const intervals = rounds.flatMap((round) =>
-    round.kind === 'read' && round.readings.length > 0
-      ? [SCRAPE_ROUND_INTERVAL_MS * Math.ceil(round.pods / MAX_PODS_PER_ROUND)]
-      : [],
-  );
+  const intervals: Ms[] = [];
+  for (const round of rounds) {
+    if (round.kind !== 'read' || round.readings.length === 0) continue;
+    intervals.push(SCRAPE_ROUND_INTERVAL_MS * Math.ceil(round.pods / MAX_PODS_PER_ROUND));
+  }
   return intervals.length === 0 ? null : Math.max(...intervals);
 };

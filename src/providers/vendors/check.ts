@@ -33,12 +33,13 @@ export const checkVendorQueries = async (
   const batchResults = await pollVendorQueries(options, queries, span, signal);
   const results: VendorPollResult[] = [];
   // One invalid query fails the whole batch, so each rejected query is retried alone.
-  for (const result of batchResults)
-    results.push(
-      ...(isQueryRejected(result) && queries.length > 1
-        ? await pollVendorQueries(options, [result.query], span, signal)
-        : [result]),
-    );
+  for (const result of batchResults) {
+    if (isQueryRejected(result) && queries.length > 1) {
+      results.push(...(await pollVendorQueries(options, [result.query], span, signal)));
+    } else {
+      results.push(result);
+    }
+  }
   const findings = results.flatMap((result) => checkVendorPollResult(options, result, span));
   const uniqueFindings = new Map(findings.map((finding) => [`${finding.where} ${finding.message}`, finding]));
   return { findings: [...uniqueFindings.values()], scrapeIntervalMs: null, paceMs: spec.bucketMs };

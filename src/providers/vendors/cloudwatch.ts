@@ -131,16 +131,14 @@ const buildMetricDataQueries = (query: ProviderQuery, index: number, bucketMs: M
     role,
     request: { MetricStat: { Metric: { Namespace, MetricName, Dimensions }, Period, Stat: stat } },
   });
-  return [
-    ...names
-      .split(isDifference ? MINUS_OPERATOR : '+')
-      .map((name, position) =>
-        createTerm(position, isDifference && position > 0 ? 'subtracted' : 'added', name.trim(), Stat),
-      ),
-    ...(isDifference && Namespace === ALB_NAMESPACE
-      ? [createTerm('latency', 'latency', 'TargetResponseTime', 'Average')]
-      : []),
-  ];
+  const terms = names
+    .split(isDifference ? MINUS_OPERATOR : '+')
+    .map((name, position) =>
+      createTerm(position, isDifference && position > 0 ? 'subtracted' : 'added', name.trim(), Stat),
+    );
+  if (isDifference && Namespace === ALB_NAMESPACE)
+    terms.push(createTerm('latency', 'latency', 'TargetResponseTime', 'Average'));
+  return terms;
 };
 
 const computeQueryStartTime = ({ queries, from, bucketMs }: ProviderQueryRange): Ms =>
@@ -156,7 +154,7 @@ const convertPointsToRows = (
 ): readonly BucketCountRow[] => {
   const hasRole = (wantedRole: MetricTerm['role']): boolean => terms.some(({ role }) => role === wantedRole);
   const getPoints = (wantedRole: MetricTerm['role']): Points =>
-    terms.flatMap(({ Id, role }) => (role === wantedRole ? (points.get(Id) ?? []) : []));
+    terms.filter(({ role }) => role === wantedRole).flatMap(({ Id }) => points.get(Id) ?? []);
   if (!hasRole('subtracted')) return getPoints('added').map(([at, value]) => ({ query, pod: null, at, value }));
   const { to, bucketMs } = range;
   const start = computeQueryStartTime(range);
@@ -216,12 +214,11 @@ export const cloudWatchVendor: CountProvider = {
   problemOf: validateCloudWatchQuery,
   // The ALB metrics are described in awsdocs/elb-application-load-balancers-user-guide at fb24293,
   // doc_source/load-balancer-cloudwatch-metrics.md.
-  warningOf: ({ text, isFailures }, allQueries) =>
-    isFailures &&
-    text.includes('HTTPCode_Target_5XX_Count') &&
-    !allQueries.some((query) => parseCloudWatchQuery(query).isDifference)
-      ? `\`HTTPCode_Target_5XX_Count\` misses the 502 and 504 that the ALB returns when a pod hangs or drops the connection. Add a metric whose \`failures\` counts \`${ALB_UNANSWERED_EXPRESSION}\``
-      : null,
+  warningOf: ({ text, isFailures }, allQueries) => {
+    if (!isFailures || !text.includes('HTTPCode_Target_5XX_Count')) return null;
+    if (allQueries.some((query) => parseCloudWatchQuery(query).isDifference)) return null;
+    return `\`HTTPCode_Target_5XX_Count\` misses the 502 and 504 that the ALB returns when a pod hangs or drops the connection. Add a metric whose \`failures\` counts \`${ALB_UNANSWERED_EXPRESSION}\``;
+  },
   ask: (range) => ({
     path: '/',
     headers: [['X-Amz-Target', 'GraniteServiceVersion20100801.GetMetricData']],

@@ -32,13 +32,16 @@ const buildResponseSchema = () =>
 const SINGLE_COUNT_QUERY = /^(?:sum|count):[\w.]+\{[^{}]*\}(?:\.as_count\(\))?$/;
 const METRIC_TERM = /\w+:[\w.]+\{[^{}]*\}(?:\s*by\s*\{[^{}]*\})?(\.as_(?:count|rate)\(\))?/g;
 
-const buildDatadogQuery = ({ text, use }: ProviderQuery, seconds: number, pod: string | undefined): string =>
-  use === 'count'
-    ? `${text.replace('.as_count()', '')}${pod ? ` by {${pod}}` : ''}.as_count().rollup(sum, ${seconds})`
-    : text.replace(
-        METRIC_TERM,
-        (metric, modifier) => `${metric}.rollup(${modifier === '.as_count()' ? 'sum, ' : ''}${seconds})`,
-      );
+const buildDatadogQuery = ({ text, use }: ProviderQuery, seconds: number, pod: string | undefined): string => {
+  if (use === 'count') {
+    const groupByPod = pod ? ` by {${pod}}` : '';
+    return `${text.replace('.as_count()', '')}${groupByPod}.as_count().rollup(sum, ${seconds})`;
+  }
+  return text.replace(
+    METRIC_TERM,
+    (metric, modifier) => `${metric}.rollup(${modifier === '.as_count()' ? 'sum, ' : ''}${seconds})`,
+  );
+};
 
 export const datadogVendor: CountProvider = {
   name: 'datadog',

@@ -55,9 +55,9 @@ const findBlockingWarning = ({ warnings, result }: DynatraceResponse): Result<ne
   const unknownKey = allWarnings.find((text) => /has no such key/i.test(text));
   if (unknownKey !== undefined) return createInvalidQueryError(unknownKey);
   const generalWarnings = warnings.filter((text) => !resultWarnings.includes(text));
-  const emptyResultWarnings = result.flatMap((metricResult) =>
-    metricResult.data.length === 0 ? [...metricResult.warnings, ...generalWarnings] : [],
-  );
+  const emptyResultWarnings = result
+    .filter(({ data }) => data.length === 0)
+    .flatMap((metricResult) => [...metricResult.warnings, ...generalWarnings]);
   const partialWarning =
     allWarnings.find((text) => /limit|truncat|incomplete|partial/i.test(text)) ??
     emptyResultWarnings.find((text) => !/deprecat/i.test(text));

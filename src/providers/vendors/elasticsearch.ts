@@ -124,16 +124,16 @@ export const elasticsearchVendor: CountProvider = {
       ? 'Lucene treats lower-case `and`, `or` and `not` as search terms, so the query may match nothing. Use `AND`, `OR` and `NOT`'
       : null,
   ask: (range) => {
-    const [path, body] = [`/${range.settings['index']}/_search`, toJsonRequestBody(buildSearchRequestBody(range))];
-    return range.isProxied
-      ? {
-          path,
-          parameters: [
-            ['source', body.text],
-            ['source_content_type', body.type],
-          ],
-        }
-      : { path, body };
+    const path = `/${range.settings['index']}/_search`;
+    const body = toJsonRequestBody(buildSearchRequestBody(range));
+    if (!range.isProxied) return { path, body };
+    return {
+      path,
+      parameters: [
+        ['source', body.text],
+        ['source_content_type', body.type],
+      ],
+    };
   },
   read: (body, { queries }) => {
     const {

@@ -68,18 +68,16 @@ export const googleMonitoringVendor: CountProvider = {
   ask: ({ queries: [query], from, to, bucketMs, settings: { project, pod } }) => {
     const text = query?.text ?? '';
     const [, aligner = 'ALIGN_DELTA', reducer = 'REDUCE_SUM', filter = text] = ALIGNER_REDUCER_FILTER.exec(text) ?? [];
-    return {
-      path: `/v3/projects/${project}/timeSeries`,
-      parameters: [
-        ['filter', filter],
-        ['interval.startTime', toIsoTimestamp(from)],
-        ['interval.endTime', toIsoTimestamp(to)],
-        ['aggregation.alignmentPeriod', `${bucketMs / 1000}s`],
-        ['aggregation.perSeriesAligner', aligner],
-        ['aggregation.crossSeriesReducer', reducer],
-        ...(pod && query?.use === 'count' ? [['aggregation.groupByFields', pod] as const] : []),
-      ],
-    };
+    const parameters: [name: string, value: string][] = [
+      ['filter', filter],
+      ['interval.startTime', toIsoTimestamp(from)],
+      ['interval.endTime', toIsoTimestamp(to)],
+      ['aggregation.alignmentPeriod', `${bucketMs / 1000}s`],
+      ['aggregation.perSeriesAligner', aligner],
+      ['aggregation.crossSeriesReducer', reducer],
+    ];
+    if (pod && query?.use === 'count') parameters.push(['aggregation.groupByFields', pod]);
+    return { path: `/v3/projects/${project}/timeSeries`, parameters };
   },
   read: (body, { settings: { pod = '' } }) => {
     const {

@@ -66,9 +66,12 @@ export const graphiteVendor: CountProvider = {
   }),
   read: (body, { bucketMs }) => {
     const series = buildResponseSchema().parse(JSON.parse(body));
-    const steps = series.flatMap(({ datapoints: [first, second] }) => (first && second ? [second[1] - first[1]] : []));
-    const coarseStep = steps.find((seconds) => seconds * 1000 > bucketMs);
-    if (coarseStep !== undefined) return createCoarseResolutionError(coarseStep);
+    for (const { datapoints } of series) {
+      const [first, second] = datapoints;
+      if (first === undefined || second === undefined) continue;
+      const stepSeconds = second[1] - first[1];
+      if (stepSeconds * 1000 > bucketMs) return createCoarseResolutionError(stepSeconds);
+    }
     return ok(
       series.flatMap(({ target, datapoints }) =>
         datapoints.map(([value, at]) => ({

@@ -36,9 +36,13 @@ const buildInfluxQlStatement = (
     whereIndex < 0
       ? `${text}\nWHERE`
       : `${text.slice(0, whereIndex)} WHERE (${text.slice(whereIndex + ' where '.length)}\n) AND`;
-  // A counter's difference must be computed for each series separately, so such a query is grouped by all tags.
-  const groupByTags = /difference\s*\(/i.test(text) ? ', *' : pod ? `, "${pod}"` : '';
-  return `${prefix} time >= ${from}ms AND time < ${to}ms GROUP BY time(${bucketMs / 1000}s)${use === 'count' ? groupByTags : ''} fill(none)`;
+  let groupByTags = '';
+  if (use === 'count') {
+    // A counter's difference must be computed for each series separately, so such a query is grouped by all tags.
+    if (/difference\s*\(/i.test(text)) groupByTags = ', *';
+    else if (pod) groupByTags = `, "${pod}"`;
+  }
+  return `${prefix} time >= ${from}ms AND time < ${to}ms GROUP BY time(${bucketMs / 1000}s)${groupByTags} fill(none)`;
 };
 
 export const influxDbVendor: CountProvider = {

@@ -37,12 +37,11 @@ interface SubQuery extends ProviderQuery {
 
 const listQueryTextsByRole = (query: BoundQuery): readonly (readonly [QueryRole, string])[] => {
   if (query.kind === 'measured') return [['values', query.query]];
-  return query.kind === 'counted'
-    ? [
-        ['requests', query.requests],
-        ['failures', query.failures],
-      ]
-    : [];
+  if (query.kind === 'latency') return [];
+  return [
+    ['requests', query.requests],
+    ['failures', query.failures],
+  ];
 };
 
 const bindVendorSubQueries = async (
@@ -113,10 +112,11 @@ export const pollVendorQueries = async (
     const rows = await fetchVendorRows(options, { ...range, queries: parts }, signal);
     return parts.map((part, index) => [part, rows.ok ? ok(extractQueryPoints(rows.value, index)) : rows] as const);
   }, MAX_CONCURRENT_REQUESTS);
-  const batches = batchProviderQueries(
-    options.vendor,
-    boundQueries.flatMap(({ parts }) => (parts.ok ? parts.value : [])),
-  );
+  const subQueries: SubQuery[] = [];
+  for (const { parts } of boundQueries) {
+    if (parts.ok) subQueries.push(...parts.value);
+  }
+  const batches = batchProviderQueries(options.vendor, subQueries);
   const results: SubQueryResults = new Map((await Promise.all(batches.map((parts) => runBatch(parts)))).flat());
   return boundQueries.map(({ query, parts }) => ({
     query,
@@ -124,7 +124,10 @@ export const pollVendorQueries = async (
   }));
 };
 
-const extractQueryPoints = (rows: readonly BucketCountRow[], index: number): readonly VendorPoint[] =>
-  rows.flatMap(({ query, pod, value, ...rest }) =>
-    query === index && value !== null ? [{ ...rest, pod: pod || null, value }] : [],
-  );
+const extractQueryPoints = (rows: readonly BucketCountRow[], index: number): readonly VendorPoint[] => {
+  const points: VendorPoint[] = [];
+  for (const { query, pod, value, ...rest } of rows) {
+    if (query === index && value !== null) points.push({ ...rest, pod: pod || null, value });
+  }
+  return points;
+};

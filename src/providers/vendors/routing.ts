@@ -33,10 +33,8 @@ export const routeQueriesToVendor = (
   vendor: MetricsProvider | null,
 ): MetricsProvider | null => {
   if (fallback === null && vendor === null) return null;
-  const [fallbackProvider, vendorProvider] = [
-    fallback ?? createMissingInputsProvider('`prometheus` or `scrape`'),
-    vendor ?? createMissingInputsProvider('`store`'),
-  ];
+  const fallbackProvider = fallback ?? createMissingInputsProvider('`prometheus` or `scrape`');
+  const vendorProvider = vendor ?? createMissingInputsProvider('`store`');
   const splitQueries = (queries: readonly BoundQuery[]): readonly [readonly BoundQuery[], readonly BoundQuery[]] => [
     queries.filter((query) => query.store === undefined),
     queries.filter((query) => query.store !== undefined),

@@ -38,9 +38,9 @@ const sampleLatestBucketValue = (query: BoundQuery, values: readonly VendorPoint
  * later, and requests without their failures would look like a pass.
  */
 const dropProvisionalBuckets = (sides: PointsByRole, bucketMs: Ms): PointsByRole => {
-  const starts = sides.failures.flatMap(({ at, isProvisional }) =>
-    isProvisional ? getBucketStart({ bucketMs }, at) : [],
-  );
+  const starts = sides.failures
+    .filter(({ isProvisional }) => isProvisional)
+    .map(({ at }) => getBucketStart({ bucketMs }, at));
   const end = Math.min(...starts);
   const isBefore = ({ at }: VendorPoint): boolean => at < end;
   return { ...sides, requests: sides.requests.filter(isBefore), failures: sides.failures.filter(isBefore) };

@@ -65,10 +65,9 @@ const createVendorSampler = (options: VendorProviderOptions): MetricsProvider['s
       if (!result.answer.ok && result.answer.problem.retryAfterMs !== null)
         backoff = { ...result.answer.problem, until: now + result.answer.problem.retryAfterMs };
     }
-    return queries.map(
-      (query) =>
-        (isRawSeriesQuery(query) ? undefined : cache.get(getQueryCacheKey(query))?.sample) ??
-        createNoDataSample(query, 'empty'),
-    );
+    return queries.map((query) => {
+      if (isRawSeriesQuery(query)) return createNoDataSample(query, 'empty');
+      return cache.get(getQueryCacheKey(query))?.sample ?? createNoDataSample(query, 'empty');
+    });
   };
 };

@@ -94,10 +94,8 @@ export const splunkVendor: CountProvider = {
   read: (body) => {
     const { preview, messages, results } = buildResponseSchema().parse(JSON.parse(body));
     const problemMessage = messages.find(({ type }) => ['FATAL', 'ERROR', 'WARN'].includes(type));
-    if (problemMessage !== undefined)
-      return (problemMessage.type === 'FATAL' ? createInvalidQueryError : createPartialResponseError)(
-        problemMessage.text,
-      );
+    if (problemMessage?.type === 'FATAL') return createInvalidQueryError(problemMessage.text);
+    if (problemMessage !== undefined) return createPartialResponseError(problemMessage.text);
     if (preview) return createPartialResponseError('the results are a preview');
     return ok(
       results.map((row) => ({

@@ -32,11 +32,14 @@ export const findServiceTargetGroups = async (
   const listResult = await cluster.list(createListRef(TARGET_GROUP_BINDING_KIND, namespace), signal);
   if (listResult.kind !== 'ok')
     return problem(`\`{{target-group}}\` could not list TargetGroupBindings in ${namespace}: ${listResult.message}`);
-  const groups = listResult.value.flatMap(({ spec }) => {
+  const groups = new Set<string>();
+  for (const { spec } of listResult.value) {
     const { data } = buildBindingSpecSchema().safeParse(spec);
-    return data?.serviceRef.name === service ? (/targetgroup\/.+$/.exec(data.targetGroupARN)?.[0] ?? []) : [];
-  });
-  return groups.length > 0
-    ? ok([...new Set(groups)])
+    if (data?.serviceRef.name !== service) continue;
+    const group = /targetgroup\/.+$/.exec(data.targetGroupARN)?.[0];
+    if (group !== undefined) groups.add(group);
+  }
+  return groups.size > 0
+    ? ok([...groups])
     : problem(`\`{{target-group}}\` has no value, because no TargetGroupBinding references Service ${service}`);
 };

@@ -9,10 +9,14 @@ import { asString } from '../../util/shape.ts';
 import type { Ms } from '../../util/units.ts';
 import { ok, problem } from '../../util/units.ts';
 import { extractResponseErrorText } from '../prometheus/error-text.ts';
-import { createInvalidQueryProblem, createUnreachableProblem } from '../prometheus/response.ts';
 import { COUNTER_LOOKBACK_MS } from '../prometheus/sample.ts';
 import type { SampleResult } from './sample-result.ts';
-import { ENDPOINT_TIMEOUT_MS, requireSingleNumber } from './sample-result.ts';
+import {
+  createInvalidEndpointProblem,
+  createUnreachableEndpointProblem,
+  ENDPOINT_TIMEOUT_MS,
+  requireSingleNumber,
+} from './sample-result.ts';
 
 export const EXTERNAL_METRICS_GROUP = 'external.metrics.k8s.io';
 
@@ -34,15 +38,20 @@ const classifyExternalMetricError = (name: string, failure: CallProblem): Sample
   const errorText = extractResponseErrorText(failure.message) ?? failure.kind;
   if (failure.kind === 'missing') {
     const advice = `Run \`kubectl get --raw /apis/${EXTERNAL_METRIC_VALUE_KIND.apiVersion}\` to check that an adapter is installed and lists the metric.`;
-    return problem({ why: 'empty', message: `the cluster has no external metric \`${name}\``, advice });
+    return problem({
+      kind: 'no-data',
+      why: 'empty',
+      message: `the cluster has no external metric \`${name}\``,
+      advice,
+    });
   }
   if (failure.kind === 'invalid')
-    return createInvalidQueryProblem(`the External Metrics API rejected the request: ${errorText}`);
+    return createInvalidEndpointProblem(`the External Metrics API rejected the request: ${errorText}`);
   if (failure.kind === 'forbidden' || failure.kind === 'unauthorised')
-    return createUnreachableProblem(
+    return createUnreachableEndpointProblem(
       `the API server rejected the credentials, which need \`list\` on \`${name}\` in the API group ${EXTERNAL_METRICS_GROUP}: ${errorText}`,
     );
-  return createUnreachableProblem(
+  return createUnreachableEndpointProblem(
     `the External Metrics API did not respond: ${errorText}`,
     failure.kind === 'throttled' ? failure.retryAfterMs : null,
   );
@@ -59,7 +68,7 @@ export const readExternalMetric = async (
   signal: AbortSignal,
 ): Promise<SampleResult> => {
   if (query.kind !== 'measured' || query.endpoint?.kind !== 'external')
-    return createInvalidQueryProblem('an external metric is a single value');
+    return createInvalidEndpointProblem('an external metric is a single value');
   const { metric, arm, query: name, endpoint, pods } = query;
   const ref = createListRef({ ...EXTERNAL_METRIC_VALUE_KIND, plural: name }, pods.namespace, endpoint.labels);
   const response = await cluster.list(ref, AbortSignal.any([signal, AbortSignal.timeout(timeoutMs)]));
@@ -72,6 +81,7 @@ export const readExternalMetric = async (
   const at = reportedAt < now ? reportedAt : now;
   if (now - at > COUNTER_LOOKBACK_MS)
     return problem({
+      kind: 'no-data',
       why: 'stale',
       message: `${subject} is ${formatDuration(now - at)} old`,
       advice: 'Check that the adapter can reach its metrics backend.',

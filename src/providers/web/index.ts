@@ -57,26 +57,25 @@ export const withEndpointMetrics = (
     };
   return {
     ...baseProvider,
-    readAhead: async (queries, signal) =>
-      queries.every(isEndpointQuery)
-        ? null
-        : (baseProvider?.readAhead?.(listNonEndpointQueries(queries), signal) ?? null),
+    readAhead: async (queries, signal) => {
+      if (queries.every(isEndpointQuery)) return null;
+      return baseProvider?.readAhead?.(listNonEndpointQueries(queries), signal) ?? null;
+    },
     sample: createDispatcher('sample'),
     history: createDispatcher('history'),
     check: async (queries, signal) => {
       if (baseProvider !== null && !queries.some(isEndpointQuery)) return baseProvider.check(queries, signal);
       const endpointCheck = endpointProvider.check(queries.filter(isEndpointQuery), signal);
-      return baseProvider === null || queries.every(isEndpointQuery)
-        ? endpointCheck
-        : mergeProviderChecks(await baseProvider.check(listNonEndpointQueries(queries), signal), await endpointCheck);
+      if (baseProvider === null || queries.every(isEndpointQuery)) return endpointCheck;
+      const baseCheck = await baseProvider.check(listNonEndpointQueries(queries), signal);
+      return mergeProviderChecks(baseCheck, await endpointCheck);
     },
     lacks: (metrics) => {
       if (baseProvider === null && !metrics.every(isEndpointQuery)) return '`prometheus` or `scrape`';
-      return metrics.some(
+      const needsWebInput = metrics.some(
         ({ endpoint }) => endpoint?.kind === 'web' && resolveWebUrl(endpoint.url, options.web) === null,
-      )
-        ? '`web`'
-        : null;
+      );
+      return needsWebInput ? '`web`' : null;
     },
   };
 };
@@ -89,21 +88,28 @@ export const listEndpointMetricPermissions = (
   { metrics, sources }: Pick<Spec, 'metrics' | 'sources'>,
   namespace: string,
 ): readonly Permission[] => {
-  const permissions = metrics.flatMap((metric): readonly Permission[] => {
+  const permissions: Permission[] = [];
+  for (const metric of metrics) {
     const { endpoint } = metric;
     if (endpoint?.kind === 'external' && metric.kind === 'measured') {
       const resource = metric.query.includes('{{') ? '*' : metric.query;
-      return [{ group: EXTERNAL_METRICS_GROUP, resource, verbs: ['list'], why: 'read external metrics' }];
+      permissions.push({ group: EXTERNAL_METRICS_GROUP, resource, verbs: ['list'], why: 'read external metrics' });
+    } else if (endpoint?.kind === 'web') {
+      const url = resolveWebUrl(bindUrlPlaceholders(endpoint.url, { namespace }), sources.web);
+      const permission = url === null ? null : buildWebEndpointPermission(url, namespace);
+      if (permission !== null) permissions.push(permission);
     }
-    const url =
-      endpoint?.kind === 'web' ? resolveWebUrl(bindUrlPlaceholders(endpoint.url, { namespace }), sources.web) : null;
-    const service = parseServiceAddress(url?.replace(/\{\{.*?\}\}/g, 'any') ?? '');
-    if (service === null) return [];
-    const namespaceField = service.namespace !== namespace && { namespace: service.namespace };
-    const namedPermission = buildServiceProxyPermission(service, 'query a web endpoint through the API server');
-    const { name: _unknown, ...anyServicePermission } = namedPermission;
-    const isServiceNameKnown = !/^service:\/\/[^/]*\/[^/?]*\{\{/.test(url ?? '');
-    return [{ ...(isServiceNameKnown ? namedPermission : anyServicePermission), ...namespaceField }];
-  });
+  }
   return [...new Map(permissions.map((permission) => [JSON.stringify(permission), permission])).values()];
+};
+
+/** Returns the RBAC permission to query a `service://` URL through the API server, or null for any other URL. */
+const buildWebEndpointPermission = (url: string, namespace: string): Permission | null => {
+  const service = parseServiceAddress(url.replace(/\{\{.*?\}\}/g, 'any'));
+  if (service === null) return null;
+  const namespaceField = service.namespace !== namespace && { namespace: service.namespace };
+  const namedPermission = buildServiceProxyPermission(service, 'query a web endpoint through the API server');
+  const { name: _unknown, ...anyServicePermission } = namedPermission;
+  const isServiceNameKnown = !/^service:\/\/[^/]*\/[^/?]*\{\{/.test(url);
+  return { ...(isServiceNameKnown ? namedPermission : anyServicePermission), ...namespaceField };
 };

@@ -8,9 +8,13 @@ import type { Http, HttpResult } from '../../ports/http.ts';
 import { parseJsonPath, readNumbersAtPath, suggestJsonKey } from '../../util/json-path.ts';
 import type { Ms, Result } from '../../util/units.ts';
 import { ok, problem } from '../../util/units.ts';
-import { createInvalidQueryProblem, createUnreachableProblem } from '../prometheus/response.ts';
 import type { MissingValue, SampleResult } from './sample-result.ts';
-import { ENDPOINT_TIMEOUT_MS, requireSingleNumber } from './sample-result.ts';
+import {
+  createInvalidEndpointProblem,
+  createUnreachableEndpointProblem,
+  ENDPOINT_TIMEOUT_MS,
+  requireSingleNumber,
+} from './sample-result.ts';
 
 export interface WebRequestOptions {
   readonly web: WebSpec | undefined;
@@ -69,18 +73,21 @@ export const fetchEndpointJson = async (
   signal: AbortSignal,
 ): Promise<JsonResult> => {
   const url = resolveWebUrl(configuredUrl, options.web);
-  if (url === null) return createInvalidQueryProblem('`url` is a relative path, but `web` is not set in this job');
+  if (url === null) return createInvalidEndpointProblem('`url` is a relative path, but `web` is not set in this job');
   // The URL is checked for `..` again, because it may come from the saved state.
-  if (hasPathTraversal(url)) return createInvalidQueryProblem('`url` has `..` in its path');
+  if (hasPathTraversal(url)) return createInvalidEndpointProblem('`url` has `..` in its path');
   const response = await sendWebRequest(options, url, signal);
   if (response.kind === 'unreachable')
-    return createUnreachableProblem(`the endpoint did not respond: ${response.message}`);
+    return createUnreachableEndpointProblem(`the endpoint did not respond: ${response.message}`);
   if (response.status !== 200)
-    return createUnreachableProblem(`the endpoint ${describeHttpErrorStatus(response.status)}`, response.retryAfterMs);
+    return createUnreachableEndpointProblem(
+      `the endpoint ${describeHttpErrorStatus(response.status)}`,
+      response.retryAfterMs,
+    );
   try {
     return ok(JSON.parse(response.body.trim()));
   } catch {
-    return createUnreachableProblem("the endpoint's response is not JSON");
+    return createUnreachableEndpointProblem("the endpoint's response is not JSON");
   }
 };
 
@@ -93,7 +100,7 @@ const MAX_KEPT_SNAPSHOTS = 30;
 
 const readNumberAtJsonPath = (content: unknown, text: string): Result<number, MissingValue> => {
   const path = parseJsonPath(text);
-  if (!path.ok) return createInvalidQueryProblem(`\`${text}\` is not a valid JSON path`);
+  if (!path.ok) return createInvalidEndpointProblem(`\`${text}\` is not a valid JSON path`);
   const suggestedKey = suggestJsonKey(content, path.value.steps);
   const advice =
     suggestedKey === null
@@ -106,6 +113,7 @@ const readCountAtJsonPath = (content: unknown, text: string): Result<number, Mis
   const parsed = readNumberAtJsonPath(content, text);
   if (!parsed.ok || (Number.isSafeInteger(parsed.value) && parsed.value >= 0)) return parsed;
   return problem({
+    kind: 'no-data',
     why: 'nan',
     message: `\`${text}\` is not a request count`,
     advice: 'Use `query` for a rate or a ratio.',
@@ -118,7 +126,7 @@ const readCountAtJsonPath = (content: unknown, text: string): Result<number, Mis
  */
 export const evaluateWebQuery = (query: BoundQuery, content: unknown, at: Ms, counts: CountHistory): SampleResult => {
   const { metric, arm } = query;
-  if (query.kind === 'latency') return createInvalidQueryProblem('web endpoints do not support histograms');
+  if (query.kind === 'latency') return createInvalidEndpointProblem('web endpoints do not support histograms');
   if (query.kind === 'measured') {
     const parsed = readNumberAtJsonPath(content, query.query);
     return parsed.ok ? ok({ metric, arm, kind: 'value', value: parsed.value, at }) : parsed;

@@ -44,7 +44,7 @@ const createEndpointPoller =
     const responseByUrl = new Map<string, Promise<JsonResult>>();
     const readQuery = async (query: BoundQuery): Promise<SampleResult> => {
       if (query.kind === 'measured' && (query.counters || query.points))
-        return problem({ why: 'empty', message: 'the underlying request counts are not available' });
+        return problem({ kind: 'no-data', why: 'empty', message: 'the underlying request counts are not available' });
       if (query.endpoint?.kind !== 'web') return readExternalMetric(options, query, at, signal);
       const { url } = query.endpoint;
       const pendingResponse = responseByUrl.get(url) ?? fetchEndpointJson(options, url, signal);
@@ -81,21 +81,23 @@ const checkEndpointQueries = async (
   const firstResults = await poll(queries, now, counts, signal);
   let lastResults: readonly QueryWithResult[] = firstResults;
   for (let pollNumber = 1; pollNumber <= EXTRA_PREFLIGHT_POLLS; pollNumber += 1) {
-    const countedQueries = lastResults.flatMap(([query, result]) =>
-      result.ok && query.kind === 'counted' ? [query] : [],
-    );
+    const countedQueries = lastResults
+      .filter(([query, result]) => result.ok && query.kind === 'counted')
+      .map(([query]) => query);
     lastResults = await poll(countedQueries, now + pollNumber, counts, signal);
   }
-  const findings = firstResults.flatMap(([query, result]) =>
-    result.ok ? [] : [buildMissingValueFinding(query, result.problem)],
-  );
-  const uniqueFindings = findings.filter(
-    (candidate) =>
-      candidate.code !== 'metrics-unreachable' ||
-      candidate === findings.find(({ message }) => message === candidate.message),
-  );
+  const findings: Finding[] = [];
+  for (const [query, result] of firstResults) {
+    if (result.ok) continue;
+    const finding = buildMissingValueFinding(query, result.problem);
+    // An unreachable endpoint is reported once, however many metrics read it.
+    const isDuplicate =
+      finding.code === 'metrics-unreachable' && findings.some(({ message }) => message === finding.message);
+    if (!isDuplicate) findings.push(finding);
+  }
+  findings.push(...lastResults.flatMap(checkCountersNeverDecrease));
   return {
-    findings: [...uniqueFindings, ...lastResults.flatMap(checkCountersNeverDecrease)],
+    findings,
     scrapeIntervalMs: Math.max(WEB_POLL_INTERVAL_MS, ...firstResults.map((entry) => estimateMetricDelay(entry, now))),
     paceMs: WEB_POLL_INTERVAL_MS,
   };

@@ -12,9 +12,18 @@ import type { NoDataReason } from '../samples.ts';
 import { createErrorSample, createNoDataSample } from '../samples.ts';
 
 /** The reason why a query has no value. `message` is a clause, and `advice` is shown in pre-flight. */
-export type MissingValue = (QueryProblem | { readonly why: NoDataReason; readonly message: string }) & {
-  readonly advice?: string;
-};
+export type MissingValue = (
+  | ({ readonly kind: 'error' } & QueryProblem)
+  | { readonly kind: 'no-data'; readonly why: NoDataReason; readonly message: string }
+) & { readonly advice?: string };
+
+export const createUnreachableEndpointProblem = (
+  message: string,
+  retryAfterMs: Ms | null = null,
+): Result<never, MissingValue> => problem({ kind: 'error', code: 'metrics-unreachable', message, retryAfterMs });
+
+export const createInvalidEndpointProblem = (message: string): Result<never, MissingValue> =>
+  problem({ kind: 'error', code: 'metric-invalid', message, retryAfterMs: null });
 
 export type SampleResult = Result<Sample, MissingValue>;
 
@@ -31,30 +40,36 @@ export const requireSingleNumber = (
   advice: string,
 ): Result<number, MissingValue> => {
   const [firstNumber, ...others] = numbers;
-  if (firstNumber === undefined) return problem({ why: 'empty', message: `${subject} matches no series`, advice });
+  if (firstNumber === undefined)
+    return problem({ kind: 'no-data', why: 'empty', message: `${subject} matches no series`, advice });
   if (others.length > 0)
-    return problem({ why: 'several', message: `${subject} matches ${numbers.length} series instead of one`, advice });
+    return problem({
+      kind: 'no-data',
+      why: 'several',
+      message: `${subject} matches ${numbers.length} series instead of one`,
+      advice,
+    });
   return Number.isFinite(firstNumber)
     ? ok(firstNumber)
-    : problem({ why: 'nan', message: `${subject} is not a number`, advice });
+    : problem({ kind: 'no-data', why: 'nan', message: `${subject} is not a number`, advice });
 };
 
 export const convertResultToSample = (query: BoundQuery, result: SampleResult): Sample => {
   if (result.ok) return result.value;
-  return 'why' in result.problem
+  return result.problem.kind === 'no-data'
     ? createNoDataSample(query, result.problem.why)
     : createErrorSample(query, result.problem);
 };
 
 const selectRuleForMissingValue = (missingValue: MissingValue): RuleId => {
-  if (!('why' in missingValue))
+  if (missingValue.kind === 'error')
     return missingValue.code === 'metric-invalid' ? 'query-rejected' : 'metrics-provider-unreachable';
   return missingValue.why === 'several' ? 'query-several-series' : 'query-no-data';
 };
 
 export const buildMissingValueFinding = (query: BoundQuery, missingValue: MissingValue): Finding => {
   // A ratio is NaN while there is no traffic, but a counter must always be a number.
-  const isIdle = 'why' in missingValue && missingValue.why === 'nan' && query.kind === 'measured';
+  const isIdle = missingValue.kind === 'no-data' && missingValue.why === 'nan' && query.kind === 'measured';
   return createFinding(
     isIdle ? 'query-nan' : selectRuleForMissingValue(missingValue),
     formatQueryLocation(query),

@@ -71,7 +71,10 @@ const hasScrapedFailureSeries = (
   return prometheusSeries.length === 0 || pairStoredAndScrapedSeries(prometheusSeries, scrapedSample.failures).size > 0;
 };
 
-const listMatcherLabelNames = (query: CounterQuery): readonly string[] =>
-  (query.kind === 'latency' ? [query.histogram] : [query.requests, query.failures])
+const listMatcherLabelNames = (query: CounterQuery): readonly string[] => {
+  const selectorTexts = query.kind === 'latency' ? [query.histogram] : [query.requests, query.failures];
+  return selectorTexts
     .map(compileSelector)
-    .flatMap((selector) => (selector.ok ? selector.value.matchers.map(({ label }) => label) : []));
+    .filter((selector) => selector.ok)
+    .flatMap(({ value }) => value.matchers.map(({ label }) => label));
+};

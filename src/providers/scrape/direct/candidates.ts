@@ -45,22 +45,28 @@ export const findMetricsEndpointCandidates = async (
     serviceMonitors.length === 0
       ? []
       : (await listAll(SERVICE)).filter((service) => serviceSelectsLabels(service, labels));
-  const candidates: readonly UnresolvedCandidate[] = [
-    { where: { kind: 'auto' }, by: 'their annotations' },
-    ...podMonitors.flatMap((monitor) => listCandidatesFromMonitor(monitor, pod, 'podMetricsEndpoints', (name) => name)),
-    ...serviceMonitors.flatMap((monitor) =>
-      services.flatMap((service) =>
-        listCandidatesFromMonitor(monitor, service, 'endpoints', (name) => getServiceTargetPort(service, name)),
-      ),
-    ),
-    ...(annotations['prometheus.io/scrape'] === 'false' ? [] : listCandidatesFromPortNames(pod)),
-  ];
-  const endpoints = candidates.flatMap((candidate): readonly MetricsEndpointCandidate[] => {
+
+  const candidates: UnresolvedCandidate[] = [{ where: { kind: 'auto' }, by: 'their annotations' }];
+  for (const monitor of podMonitors) {
+    candidates.push(...listCandidatesFromMonitor(monitor, pod, 'podMetricsEndpoints', (name) => name));
+  }
+  for (const monitor of serviceMonitors) {
+    for (const service of services) {
+      const resolvePort = (name: string): unknown => getServiceTargetPort(service, name);
+      candidates.push(...listCandidatesFromMonitor(monitor, service, 'endpoints', resolvePort));
+    }
+  }
+  if (annotations['prometheus.io/scrape'] !== 'false') candidates.push(...listCandidatesFromPortNames(pod));
+
+  const candidateByUrl = new Map<string, MetricsEndpointCandidate>();
+  for (const candidate of candidates) {
     const endpoint = resolvePodMetricsEndpoint(pod, candidate.where);
-    return endpoint.ok ? [{ ...candidate, endpoint: endpoint.value }] : [];
-  });
-  const byUrl = Map.groupBy(endpoints, ({ endpoint: { scheme, port, path } }) => `${scheme}:${port}${path}`);
-  return [...byUrl.values()].flatMap((duplicates) => duplicates.slice(0, 1)).slice(0, MAX_ENDPOINT_CANDIDATES);
+    if (!endpoint.ok) continue;
+    const { scheme, port, path } = endpoint.value;
+    const url = `${scheme}:${port}${path}`;
+    if (!candidateByUrl.has(url)) candidateByUrl.set(url, { ...candidate, endpoint: endpoint.value });
+  }
+  return [...candidateByUrl.values()].slice(0, MAX_ENDPOINT_CANDIDATES);
 };
 
 const listCandidatesFromPortNames = (pod: KubeObject): readonly UnresolvedCandidate[] =>
@@ -78,24 +84,21 @@ const listCandidatesFromMonitor = (
   key: string,
   resolvePort: (name: string) => unknown,
 ): readonly UnresolvedCandidate[] => {
-  if (
-    !matchesLabelSelector(parseKubeLabelSelector(asRecord(monitor['spec'])['selector']), selected.metadata.labels ?? {})
-  )
-    return [];
-  return asArray(asRecord(monitor['spec'])[key])
-    .map(asRecord)
-    .flatMap((monitorEndpoint): readonly UnresolvedCandidate[] => {
-      const name = asString(monitorEndpoint['port']);
-      const port = name ? resolvePort(name) : (monitorEndpoint['portNumber'] ?? monitorEndpoint['targetPort']);
-      if (typeof port !== 'string' && typeof port !== 'number') return [];
-      const [path, scheme] = [
-        asString(monitorEndpoint['path']) || '/metrics',
-        asString(monitorEndpoint['scheme'])?.toLowerCase() || 'http',
-      ];
-      return [
-        { where: { kind: 'port', port: String(port), path, scheme }, by: `${monitor.kind} ${monitor.metadata.name}` },
-      ];
+  const spec = asRecord(monitor['spec']);
+  if (!matchesLabelSelector(parseKubeLabelSelector(spec['selector']), selected.metadata.labels ?? {})) return [];
+  const candidates: UnresolvedCandidate[] = [];
+  for (const monitorEndpoint of asArray(spec[key]).map(asRecord)) {
+    const name = asString(monitorEndpoint['port']);
+    const port = name ? resolvePort(name) : (monitorEndpoint['portNumber'] ?? monitorEndpoint['targetPort']);
+    if (typeof port !== 'string' && typeof port !== 'number') continue;
+    const path = asString(monitorEndpoint['path']) || '/metrics';
+    const scheme = asString(monitorEndpoint['scheme'])?.toLowerCase() || 'http';
+    candidates.push({
+      where: { kind: 'port', port: String(port), path, scheme },
+      by: `${monitor.kind} ${monitor.metadata.name}`,
     });
+  }
+  return candidates;
 };
 
 const getServiceTargetPort = (service: KubeObject, name: string): unknown => {

@@ -49,7 +49,7 @@ const appendScrapedPoints = <Kind extends Series>(
 const getSeriesKey = (id: string, series: Series | BucketSeries): string =>
   'bound' in series ? `${series.bound} ${id}` : id;
 
-type MergeSeries<Kind> = (stored: readonly Kind[], read: readonly Kind[], from: Ms) => readonly Kind[];
+type MergeSeries<Kind> = (stored: readonly Kind[], scraped: readonly Kind[], from: Ms) => readonly Kind[];
 
 /**
  * Merges Prometheus series with scraped series. A counter keeps the ID under which it was first reported, because under
@@ -57,23 +57,23 @@ type MergeSeries<Kind> = (stored: readonly Kind[], read: readonly Kind[], from: 
  */
 const createSeriesMerger = <Kind extends Series>(): MergeSeries<Kind> => {
   const tracks = new Map<string, ScrapedCounterHistory<Kind>>();
-  const [scrapedIdByStoredId, reportedIdByScrapedId] = [new Map<string, string>(), new Map<string, string>()];
+  const scrapedIdByStoredId = new Map<string, string>();
+  const reportedIdByScrapedId = new Map<string, string>();
   return (stored, scraped, from) => {
-    for (const series of scraped)
-      tracks.set(
-        getSeriesKey(series.id, series),
-        appendScrapedPoints(tracks.get(getSeriesKey(series.id, series)), series, from),
-      );
-    const [unpairedStored, pairedIds] = [
-      stored.filter(({ id }) => !scrapedIdByStoredId.has(id)),
-      new Set(scrapedIdByStoredId.values()),
-    ];
+    for (const series of scraped) {
+      const key = getSeriesKey(series.id, series);
+      tracks.set(key, appendScrapedPoints(tracks.get(key), series, from));
+    }
+
+    const unpairedStored = stored.filter(({ id }) => !scrapedIdByStoredId.has(id));
+    const pairedIds = new Set(scrapedIdByStoredId.values());
     const unpairedScraped = [...tracks.values()].map(({ series }) => series).filter(({ id }) => !pairedIds.has(id));
     for (const [id, scrapedId] of pairStoredAndScrapedSeries(unpairedStored, unpairedScraped)) {
       scrapedIdByStoredId.set(id, scrapedId);
       reportedIdByScrapedId.set(scrapedId, reportedIdByScrapedId.get(scrapedId) ?? id);
     }
     for (const { id } of scraped) reportedIdByScrapedId.set(id, reportedIdByScrapedId.get(id) ?? id);
+
     const mergedByKey = new Map(
       stored.map((series) => [getSeriesKey(scrapedIdByStoredId.get(series.id) ?? series.id, series), series]),
     );
@@ -91,18 +91,16 @@ const createSeriesMerger = <Kind extends Series>(): MergeSeries<Kind> => {
   };
 };
 
-export type MergeSamples = (stored: Sample, read: Sample | undefined, from: Ms) => Sample;
+export type MergeSamples = (stored: Sample, scraped: Sample | undefined, from: Ms) => Sample;
 
 /**
  * Creates a merger for one metric of one version. It extends the Prometheus sample with the newer counts scraped from
  * the pods.
  */
 export const createSampleMerger = (): MergeSamples => {
-  const [mergeRequests, mergeFailures, mergeBuckets] = [
-    createSeriesMerger<Series>(),
-    createSeriesMerger<Series>(),
-    createSeriesMerger<BucketSeries>(),
-  ];
+  const mergeRequests = createSeriesMerger<Series>();
+  const mergeFailures = createSeriesMerger<Series>();
+  const mergeBuckets = createSeriesMerger<BucketSeries>();
   const mergeSums = createSeriesMerger<Series>();
   return (stored, scraped, from) => {
     const { metric, arm } = stored;

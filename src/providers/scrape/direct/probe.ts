@@ -93,10 +93,8 @@ const probeMetricsEndpoint = async (
   const scrapedSamples = await createAppPodScraper({ ...proxyOnlyOptions, spec: where }).sample(queries, 0, 0, signal);
   const objections = await Promise.all(
     queries.map(async (query, index) => {
-      const [storedSample, scrapedSample] = [
-        stored.find(({ metric }) => metric === query.metric),
-        scrapedSamples[index],
-      ];
+      const storedSample = stored.find(({ metric }) => metric === query.metric);
+      const scrapedSample = scrapedSamples[index];
       if (scrapedSample?.kind === 'error' && scrapedSample.code === 'metrics-unreachable')
         return 'they do not return metrics';
       if (

@@ -36,13 +36,12 @@ export const pairStoredAndScrapedSeries = (
     ({ labels }) => labels.get('pod') ?? null,
   );
   const ids = new Set(stored.filter(({ pod }) => byPod.has(pod)).map(({ id }) => id));
-  return new Map(
-    [...ids].flatMap((id) => {
-      const labels = parseSeriesLabels(id);
-      const match = byPod
-        .get(labels.get('pod') ?? null)
-        ?.find((entry) => areScrapedLabelsInStoredSeries(entry.labels, labels));
-      return match === undefined ? [] : [[id, match.id] as const];
-    }),
-  );
+  const scrapedIdByStoredId = new Map<string, string>();
+  for (const id of ids) {
+    const labels = parseSeriesLabels(id);
+    const podEntries = byPod.get(labels.get('pod') ?? null);
+    const match = podEntries?.find((entry) => areScrapedLabelsInStoredSeries(entry.labels, labels));
+    if (match !== undefined) scrapedIdByStoredId.set(id, match.id);
+  }
+  return scrapedIdByStoredId;
 };
