@@ -5,126 +5,30 @@ import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../kube/objects/managed.t
 import type { KubeObject, ObjectCache } from '../../kube/objects/objects.ts';
 import { containersRunImages } from '../../kube/objects/pair.ts';
 import type { Labels } from '../../kube/objects/selecting.ts';
-import { isKeyExcludedFromCopies, withoutTrackingMetadata } from '../../kube/objects/tracking.ts';
 import type { UnroutedTarget } from '../../model/plan.ts';
 import type { Workload, WorkloadRequest } from '../../ports/workload.ts';
 import { buildCanaryPolicyCopies, findCopyNameConflicts } from './canary/copies.ts';
-import { buildCanaryDeploymentSelector, buildCanaryServiceSelector } from './canary/copy.ts';
-import { findStableService, resolveSharedService } from './find-service.ts';
+import {
+  buildLabelsInseparableFinding,
+  buildSelectorFieldForBothVersions,
+  checkCanarySelectorOverlap,
+  chooseCanaryLabelChanges,
+} from './choose-labels.ts';
+import { planStableAutoscaling } from './find-autoscaler.ts';
+import { findStableService } from './find-service.ts';
 import { adoptExistingCanaryDeployment } from './pair/pair.ts';
 import { buildPreviewPodIdentity, checkPreviewPodConflicts } from './preview/pod.ts';
-import {
-  type Discovery,
-  isCreatedByThisRollout,
-  isPodBeingDeleted,
-  listDeploymentPods,
-  readDiscoveryFromCache,
-} from './read/discovery.ts';
-import {
-  buildCanaryServiceName,
-  CANARY_LABEL,
-  findMinimalLabelChanges,
-  type LabelConstraints,
-  type RelabelResult,
-} from './read/labels.ts';
-import { getServiceSelector, listSelectorKeys, matchesLabelSelector, toLabelSelectorQuery } from './read/selectors.ts';
-import { type Deployment, isDeploymentRolledOut, type LabelSelector } from './read/shape.ts';
+import { type Discovery, isCreatedByThisRollout, readDiscoveryFromCache } from './read/discovery.ts';
+import { buildCanaryServiceName } from './read/labels.ts';
+import { matchesLabelSelector } from './read/selectors.ts';
+import { type Deployment, isDeploymentRolledOut } from './read/shape.ts';
 import { arePodTemplatesEqual } from './read/template.ts';
-import { planStableAutoscaling } from './scaling.ts';
+import { resolveSharedService } from './shared-service.ts';
 import { buildDeploymentMissingFinding, checkStableHealth, checkStableOwnership } from './validate-stable.ts';
 import { assignImagesToContainers } from './version/images.ts';
-import { checkRemovedPortsAndFields, resolveManifestTemplate } from './version/manifest.ts';
+import { resolveManifestTemplate } from './version/manifest.ts';
+import { checkRemovedPortsAndFields } from './version/removed-fields.ts';
 import { checkDistinguishingLabelsUnchanged, resolveReleasedVersion } from './version/version.ts';
-
-/**
- * The Deployments, Services and pods that must stay separate from the canary. Objects with the canary's own names are
- * excluded, and reported separately.
- */
-interface NonCanaryObjects {
-  readonly deployments: readonly Deployment[];
-  readonly services: readonly KubeObject[];
-  readonly pods: readonly KubeObject[];
-}
-
-const listNonCanaryObjects = (discovery: Discovery, service: KubeObject | null): NonCanaryObjects => {
-  const canaryService = service === null ? null : buildCanaryServiceName(service.metadata.name);
-  const canaries = discovery.deployments.filter(({ name }) => name === discovery.canaryDeployment);
-  const canaryPods = new Set(
-    canaries.flatMap((deployment) => listDeploymentPods(deployment, discovery.replicaSets, discovery.pods)),
-  );
-  return {
-    deployments: discovery.deployments.filter((deployment) => !canaries.includes(deployment)),
-    services: discovery.services.filter(({ metadata }) => metadata.name !== canaryService),
-    pods: discovery.pods.filter((pod) => !canaryPods.has(pod) && !isPodBeingDeleted(pod, discovery)),
-  };
-};
-
-const hasNoLabels = (labels: Labels): boolean => Object.keys(labels).length === 0;
-
-/**
- * Finds the tracking labels that the shared Service's selector requires. A copied pod template normally drops them, but
- * the canary's pods must keep these.
- */
-const findRequiredTrackingLabels = (stable: Deployment, sharedService: KubeObject | null): Labels => {
-  const selector = sharedService === null ? null : getServiceSelector(sharedService);
-  return Object.fromEntries(
-    Object.entries(selector?.matchLabels ?? {}).filter(
-      ([key]) => isKeyExcludedFromCopies(key) && Object.hasOwn(stable.labels, key),
-    ),
-  );
-};
-
-/**
- * Chooses label changes that keep the canary's pods out of every Service that should not select them and, if possible,
- * out of every Deployment's selector. If that is impossible for the Deployments, an extra canary label is enough: a
- * Deployment adopts only ReplicaSets without a controller, and a ReplicaSet only pods without one (kubernetes,
- * pkg/controller/controller_ref_manager.go). `stable` has the released pod template here and in
- * `checkCanarySelectorOverlap`.
- */
-const chooseCanaryLabelChanges = (
-  discovery: Discovery,
-  stable: Deployment,
-  service: KubeObject | null,
-): RelabelResult => {
-  const others = listNonCanaryObjects(discovery, service);
-  const sharedService = discovery.request.unit === 'pods' ? service : null;
-  const services = others.services.flatMap((candidate) => {
-    const selector = getServiceSelector(candidate);
-    return selector === null ? [] : [{ one: candidate, what: `Service ${candidate.metadata.name}`, selector }];
-  });
-  const otherServices = services.filter(({ one: candidate }) => candidate !== sharedService);
-  const deployments = [stable, ...others.deployments.filter(({ name }) => name !== stable.name)].map(
-    ({ name, selector }) => ({ what: `Deployment ${name}`, selector }),
-  );
-  const constraints: LabelConstraints = {
-    labels: withoutTrackingMetadata(stable.labels),
-    prefer: listSelectorKeys(stable.selector),
-    keep: services.filter(({ one: candidate }) => candidate === sharedService).map(({ selector }) => selector),
-    avoid: [...otherServices, ...deployments],
-  };
-  const strictResult = findMinimalLabelChanges(constraints);
-  const result =
-    strictResult.kind === 'found'
-      ? strictResult
-      : sharedService === null
-        ? findMinimalLabelChanges({ ...constraints, avoid: otherServices })
-        : NO_LABEL_CHANGES;
-  if (result.kind === 'impossible') return result;
-  const relabel = hasNoLabels(result.relabel) ? CANARY_LABEL : result.relabel;
-  return { kind: 'found', relabel: { ...relabel, ...findRequiredTrackingLabels(stable, sharedService) } };
-};
-
-const NO_LABEL_CHANGES: RelabelResult = { kind: 'found', relabel: {} };
-
-/**
- * If the canary's pods have an extra label that stable's lack, a separate selector is needed to list the pods of both
- * versions.
- */
-const buildSelectorFieldForBothVersions = (releasedStable: Deployment, relabel: Labels): { readonly arms?: string } => {
-  if (Object.keys(CANARY_LABEL).every((key) => !Object.hasOwn(relabel, key))) return {};
-  const selector = buildCanaryDeploymentSelector(releasedStable, {});
-  return { arms: listSelectorKeys(selector).length === 0 ? '' : toLabelSelectorQuery(selector) };
-};
 
 /**
  * The HPA controller counts every ready pod that stable's selector matches (kubernetes,
@@ -143,55 +47,6 @@ const makeHpaFindingsUnwaivable = (
   matchesLabelSelector(stable.selector, { ...stable.labels, ...relabel })
     ? scalingFindings.map(({ allow: _allow, ...rest }) => rest)
     : scalingFindings;
-
-const buildSelectorConflictAdvice = ({ services, request }: Discovery, selectorOwner: string): string => {
-  const leftoverService = services.find(
-    ({ metadata }) =>
-      selectorOwner === `Service ${metadata.name}` && metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE,
-  );
-  return leftoverService === undefined
-    ? `Change the selector of ${selectorOwner} to match a label value of its own pods.`
-    : `Another rollout created it. If none is in progress, delete it with \`kubectl -n ${request.namespace} delete service ${leftoverService.metadata.name}\`.`;
-};
-
-/** Reports that no label change separates the canary's pods from the selector of `selectorOwner`. */
-const buildLabelsInseparableFinding = (discovery: Discovery, stable: Deployment, selectorOwner: string): Finding =>
-  createFinding(
-    'labels-inseparable',
-    `Deployment ${discovery.request.namespace}/${stable.name}`,
-    `The canary's pods cannot be labelled in a way that separates them from ${selectorOwner}.`,
-    buildSelectorConflictAdvice(discovery, selectorOwner),
-  );
-
-/** Reports an existing pod or Deployment that the canary's selectors would also match. */
-const checkCanarySelectorOverlap = (
-  discovery: Discovery,
-  stable: Deployment,
-  service: KubeObject | null,
-  relabel: Labels,
-): readonly Finding[] => {
-  const hasCanaryService = service !== null && discovery.request.unit === 'requests';
-  const selectors: readonly LabelSelector[] = [
-    buildCanaryDeploymentSelector(stable, relabel),
-    ...(hasCanaryService ? [{ matchLabels: buildCanaryServiceSelector(service, relabel), matchExpressions: [] }] : []),
-  ];
-  const { deployments, pods } = listNonCanaryObjects(discovery, service);
-  const overlap = [
-    ...deployments.map(({ name, labels }) => ({ what: `Deployment ${name}`, labels })),
-    ...pods.map(({ metadata }) => ({ what: `pod ${metadata.name}`, labels: metadata.labels ?? {} })),
-  ].find(({ labels }) => selectors.some((selector) => matchesLabelSelector(selector, labels)));
-  if (overlap === undefined) return [];
-  const message = `The canary's selector would also match ${overlap.what}, which is not part of the canary.`;
-  const advice = 'Delete it, or change its labels.';
-  return [
-    createFinding(
-      'canary-selector-overlap',
-      `Deployment ${discovery.request.namespace}/${discovery.canaryDeployment}`,
-      message,
-      advice,
-    ),
-  ];
-};
 
 type ResolveResult = ReturnType<Workload['resolve']>;
 

@@ -13,11 +13,11 @@ import {
 import { formatNotDeploymentMessage, KNATIVE_SERVICE, OTHER_WORKLOADS } from '../../kube/objects/other-workloads.ts';
 import type { WorkloadRequest } from '../../ports/workload.ts';
 import { formatNameSuggestion } from '../../util/name-suggestions.ts';
+import { listDeploymentAutoscalers } from './find-autoscaler.ts';
 import { type Discovery, listDeploymentPods } from './read/discovery.ts';
 import { arePodsOnlyStarting, describeWorstPodProblem } from './read/pod-problem.ts';
 import { matchesLabelSelector, serviceSelectsLabels } from './read/selectors.ts';
 import { type Deployment, isDeploymentRolledOut, toSanitizedLine } from './read/shape.ts';
-import { listDeploymentAutoscalers } from './scaling.ts';
 import { assignImagesToContainers } from './version/images.ts';
 
 type HealthProblem = readonly [rule: RuleId, message: string, advice: string];

@@ -290,7 +290,11 @@ const checkServicesSelectingCanary = (
 };
 
 /** Reports a pod that the canary Service would select although the canary Deployment does not own it. */
-const checkCanarySelectorOverlap = (discovery: Discovery, canary: Deployment, relabel: Labels): readonly Finding[] => {
+const checkExistingCanarySelectorOverlap = (
+  discovery: Discovery,
+  canary: Deployment,
+  relabel: Labels,
+): readonly Finding[] => {
   if (discovery.request.unit === 'pods') return [];
   const selector = { matchLabels: buildExistingCanarySelector(canary, relabel), matchExpressions: [] };
   const canaryPods = listDeploymentPods(canary, discovery.replicaSets, discovery.pods);
@@ -370,7 +374,7 @@ export const adoptExistingCanaryDeployment = (
     ...checkExistingCanaryDeployment(discovery, stable, canary, version),
     ...checkCanaryHasDistinctLabels(discovery, stable, canary),
     ...checkServicesSelectingCanary(discovery, stable, canary, service),
-    ...checkCanarySelectorOverlap(discovery, canary, findCanaryOnlyLabels(stable, canary)),
+    ...checkExistingCanarySelectorOverlap(discovery, canary, findCanaryOnlyLabels(stable, canary)),
   ];
   const adopted = buildAdoptedCanary(discovery, stable, canary, version, service);
   return { adopted: Object.keys(adopted.relabel).length === 0 ? null : adopted, findings };

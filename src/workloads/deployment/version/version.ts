@@ -13,7 +13,8 @@ import { type Discovery, listOwnedReplicaSets } from '../read/discovery.ts';
 import { matchesLabelSelector, serviceSelectsLabels } from '../read/selectors.ts';
 import { type Deployment, toJson } from '../read/shape.ts';
 import { areTemplatesSameVersion, readReplicaSetTemplate, withPodTemplate } from '../read/template.ts';
-import { assignImagesToContainers, checkContainersLeftBehind, checkReleasedImages } from './images.ts';
+import { checkReleasedImages } from './image-warnings.ts';
+import { assignImagesToContainers, checkContainersLeftBehind } from './images.ts';
 import { type ManifestVersion, resolveManifestTemplate } from './manifest.ts';
 
 /** The version to release: either new images for stable's pod template, or a whole pod template. */

@@ -1,0 +1,162 @@
+// Chooses the labels that separate the canary's pods from stable's, and reports selectors that still overlap.
+
+import type { Finding } from '../../findings/finding.ts';
+import { createFinding } from '../../findings/finding.ts';
+import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../kube/objects/managed.ts';
+import type { KubeObject } from '../../kube/objects/objects.ts';
+import type { LabelSelector, Labels } from '../../kube/objects/selecting.ts';
+import { getServiceSelector, matchesLabelSelector } from '../../kube/objects/selecting.ts';
+import { isKeyExcludedFromCopies, withoutTrackingMetadata } from '../../kube/objects/tracking.ts';
+import { buildCanaryDeploymentSelector, buildCanaryServiceSelector } from './canary/copy.ts';
+import type { Discovery } from './read/discovery.ts';
+import { isPodBeingDeleted, listDeploymentPods } from './read/discovery.ts';
+import type { LabelConstraints, RelabelResult } from './read/labels.ts';
+import { buildCanaryServiceName, CANARY_LABEL, findMinimalLabelChanges } from './read/labels.ts';
+import { listSelectorKeys, toLabelSelectorQuery } from './read/selectors.ts';
+import type { Deployment } from './read/shape.ts';
+
+/**
+ * The Deployments, Services and pods that must stay separate from the canary. Objects with the canary's own names are
+ * excluded, and reported separately.
+ */
+interface NonCanaryObjects {
+  readonly deployments: readonly Deployment[];
+  readonly services: readonly KubeObject[];
+  readonly pods: readonly KubeObject[];
+}
+
+const listNonCanaryObjects = (discovery: Discovery, service: KubeObject | null): NonCanaryObjects => {
+  const canaryService = service === null ? null : buildCanaryServiceName(service.metadata.name);
+  const canaries = discovery.deployments.filter(({ name }) => name === discovery.canaryDeployment);
+  const canaryPods = new Set(
+    canaries.flatMap((deployment) => listDeploymentPods(deployment, discovery.replicaSets, discovery.pods)),
+  );
+  return {
+    deployments: discovery.deployments.filter((deployment) => !canaries.includes(deployment)),
+    services: discovery.services.filter(({ metadata }) => metadata.name !== canaryService),
+    pods: discovery.pods.filter((pod) => !canaryPods.has(pod) && !isPodBeingDeleted(pod, discovery)),
+  };
+};
+
+const hasNoLabels = (labels: Labels): boolean => Object.keys(labels).length === 0;
+
+/**
+ * Finds the tracking labels that the shared Service's selector requires. A copied pod template normally drops them, but
+ * the canary's pods must keep these.
+ */
+const findRequiredTrackingLabels = (stable: Deployment, sharedService: KubeObject | null): Labels => {
+  const selector = sharedService === null ? null : getServiceSelector(sharedService);
+  return Object.fromEntries(
+    Object.entries(selector?.matchLabels ?? {}).filter(
+      ([key]) => isKeyExcludedFromCopies(key) && Object.hasOwn(stable.labels, key),
+    ),
+  );
+};
+
+const NO_LABEL_CHANGES: RelabelResult = { kind: 'found', relabel: {} };
+
+/**
+ * Chooses label changes that keep the canary's pods out of every Service that should not select them and, if possible,
+ * out of every Deployment's selector. If that is impossible for the Deployments, an extra canary label is enough: a
+ * Deployment adopts only ReplicaSets without a controller, and a ReplicaSet only pods without one (kubernetes,
+ * pkg/controller/controller_ref_manager.go). `stable` has the released pod template here and in
+ * `checkCanarySelectorOverlap`.
+ */
+export const chooseCanaryLabelChanges = (
+  discovery: Discovery,
+  stable: Deployment,
+  service: KubeObject | null,
+): RelabelResult => {
+  const others = listNonCanaryObjects(discovery, service);
+  const sharedService = discovery.request.unit === 'pods' ? service : null;
+  const services = others.services.flatMap((candidate) => {
+    const selector = getServiceSelector(candidate);
+    return selector === null ? [] : [{ one: candidate, what: `Service ${candidate.metadata.name}`, selector }];
+  });
+  const otherServices = services.filter(({ one: candidate }) => candidate !== sharedService);
+  const deployments = [stable, ...others.deployments.filter(({ name }) => name !== stable.name)].map(
+    ({ name, selector }) => ({ what: `Deployment ${name}`, selector }),
+  );
+  const constraints: LabelConstraints = {
+    labels: withoutTrackingMetadata(stable.labels),
+    prefer: listSelectorKeys(stable.selector),
+    keep: services.filter(({ one: candidate }) => candidate === sharedService).map(({ selector }) => selector),
+    avoid: [...otherServices, ...deployments],
+  };
+  const strictResult = findMinimalLabelChanges(constraints);
+  const result =
+    strictResult.kind === 'found'
+      ? strictResult
+      : sharedService === null
+        ? findMinimalLabelChanges({ ...constraints, avoid: otherServices })
+        : NO_LABEL_CHANGES;
+  if (result.kind === 'impossible') return result;
+  const relabel = hasNoLabels(result.relabel) ? CANARY_LABEL : result.relabel;
+  return { kind: 'found', relabel: { ...relabel, ...findRequiredTrackingLabels(stable, sharedService) } };
+};
+
+/**
+ * If the canary's pods have an extra label that stable's lack, a separate selector is needed to list the pods of both
+ * versions.
+ */
+export const buildSelectorFieldForBothVersions = (
+  releasedStable: Deployment,
+  relabel: Labels,
+): { readonly arms?: string } => {
+  if (Object.keys(CANARY_LABEL).every((key) => !Object.hasOwn(relabel, key))) return {};
+  const selector = buildCanaryDeploymentSelector(releasedStable, {});
+  return { arms: listSelectorKeys(selector).length === 0 ? '' : toLabelSelectorQuery(selector) };
+};
+
+const buildSelectorConflictAdvice = ({ services, request }: Discovery, selectorOwner: string): string => {
+  const leftoverService = services.find(
+    ({ metadata }) =>
+      selectorOwner === `Service ${metadata.name}` && metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE,
+  );
+  return leftoverService === undefined
+    ? `Change the selector of ${selectorOwner} to match a label value of its own pods.`
+    : `Another rollout created it. If none is in progress, delete it with \`kubectl -n ${request.namespace} delete service ${leftoverService.metadata.name}\`.`;
+};
+
+/** Reports that no label change separates the canary's pods from the selector of `selectorOwner`. */
+export const buildLabelsInseparableFinding = (
+  discovery: Discovery,
+  stable: Deployment,
+  selectorOwner: string,
+): Finding =>
+  createFinding(
+    'labels-inseparable',
+    `Deployment ${discovery.request.namespace}/${stable.name}`,
+    `The canary's pods cannot be labelled in a way that separates them from ${selectorOwner}.`,
+    buildSelectorConflictAdvice(discovery, selectorOwner),
+  );
+
+/** Reports an existing pod or Deployment that the canary's selectors would also match. */
+export const checkCanarySelectorOverlap = (
+  discovery: Discovery,
+  stable: Deployment,
+  service: KubeObject | null,
+  relabel: Labels,
+): readonly Finding[] => {
+  const hasCanaryService = service !== null && discovery.request.unit === 'requests';
+  const selectors: readonly LabelSelector[] = [
+    buildCanaryDeploymentSelector(stable, relabel),
+    ...(hasCanaryService ? [{ matchLabels: buildCanaryServiceSelector(service, relabel), matchExpressions: [] }] : []),
+  ];
+  const { deployments, pods } = listNonCanaryObjects(discovery, service);
+  const overlap = [
+    ...deployments.map(({ name, labels }) => ({ what: `Deployment ${name}`, labels })),
+    ...pods.map(({ metadata }) => ({ what: `pod ${metadata.name}`, labels: metadata.labels ?? {} })),
+  ].find(({ labels }) => selectors.some((selector) => matchesLabelSelector(selector, labels)));
+  if (overlap === undefined) return [];
+  const message = `The canary's selector would also match ${overlap.what}, which is not part of the canary.`;
+  const advice = 'Delete it, or change its labels.';
+  return [
+    createFinding(
+      'canary-selector-overlap',
+      `Deployment ${discovery.request.namespace}/${discovery.canaryDeployment}`,
+      message,
+      advice,
+    ),
+  ];
+};

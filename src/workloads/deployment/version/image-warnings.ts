@@ -1,0 +1,154 @@
+// Warns about likely mistakes in the released images.
+
+import type { Finding } from '../../../findings/finding.ts';
+import { createFinding } from '../../../findings/finding.ts';
+import { getImageRepository, hasMovingTag, isSameImage, withoutImageDigest } from '../../../kube/objects/image-name.ts';
+import { serviceSelectsLabels } from '../../../kube/objects/selecting.ts';
+import type { ContainerImage } from '../../../model/plan.ts';
+import { formatNameList } from '../../../util/name-suggestions.ts';
+import type { Discovery } from '../read/discovery.ts';
+import type { ContainerEntry, Deployment } from '../read/shape.ts';
+import { hasContainerPorts } from '../shared-service.ts';
+import { checkContainersLeftBehind } from './images.ts';
+
+/** Returns stable's containers with the released images applied. */
+const listContainersWithNewImages = (
+  { containers }: Deployment,
+  images: readonly ContainerImage[],
+): readonly ContainerEntry[] =>
+  containers.map((candidate) => ({
+    ...candidate,
+    image: images.find(({ container }) => container === candidate.name)?.image ?? candidate.image,
+  }));
+
+/**
+ * A Deployment without a Service or without container ports counts as a worker. Deployments that serve users, such as
+ * another tenant's, have their own releases.
+ */
+const isWorkerDeployment = ({ services }: Discovery, deployment: Deployment): boolean =>
+  !hasContainerPorts(deployment) || services.every((service) => !serviceSelectsLabels(service, deployment.labels));
+
+/**
+ * The worker warning is also shown after a rollback, so its command reads the image from stable and never names the new
+ * image.
+ */
+const buildStableImageLookupCommand = (
+  namespace: string,
+  { name, containers }: Deployment,
+  container: string,
+): string => {
+  const list = containers.find((candidate) => candidate.name === container)?.list ?? 'containers';
+  return `"$(kubectl -n ${namespace} get deployment/${name} -o jsonpath='{.spec.template.spec.${list}[?(@.name=="${container}")].image}')"`;
+};
+
+/** If more workers than this are left behind, they share one warning, because a report has room for only a few. */
+const MAX_SEPARATE_WORKER_WARNINGS = 3;
+const MAX_LISTED_COMMANDS = 10;
+
+/**
+ * Reports workers that run stable's image and are not updated. They would process the new version's jobs with the old
+ * code.
+ */
+const checkWorkersLeftBehind = (
+  discovery: Discovery,
+  stable: Deployment,
+  images: readonly ContainerImage[],
+): readonly Finding[] => {
+  const { namespace } = discovery.request;
+  const staleWorkers = discovery.deployments
+    .filter(
+      (worker) =>
+        ![stable.name, discovery.canaryDeployment].includes(worker.name) &&
+        worker.replicas > 0 &&
+        isWorkerDeployment(discovery, worker),
+    )
+    .flatMap((worker) => {
+      const assignments = images.flatMap(({ container, image }) => {
+        const stableImage = stable.containers.find(({ name }) => name === container)?.image;
+        // A worker may use stable's tag without the digest that stable is pinned to.
+        const runsStableImage = (workerContainer: ContainerEntry): boolean =>
+          [stableImage, withoutImageDigest(stableImage ?? '')].some((name) => isSameImage(workerContainer.image, name));
+        const staleContainers = worker.containers.filter(
+          (workerContainer) => runsStableImage(workerContainer) && !isSameImage(workerContainer.image, image),
+        );
+        return staleContainers.map(
+          ({ name }) => `${name}=${buildStableImageLookupCommand(namespace, stable, container)}`,
+        );
+      });
+      const command = `kubectl -n ${namespace} set image deployment/${worker.name} ${[...new Set(assignments)].join(' ')}`;
+      return assignments.length === 0 ? [] : [{ name: worker.name, command }];
+    });
+  const adviceIntro = "After promotion, copy stable's image:";
+  if (staleWorkers.length <= MAX_SEPARATE_WORKER_WARNINGS)
+    return staleWorkers.map(({ name, command }) =>
+      createFinding(
+        'image-worker-left-behind',
+        'image',
+        `Deployment ${namespace}/${name} runs the same image as stable, but is not updated by this release.`,
+        `${adviceIntro}\n${command}`,
+      ),
+    );
+  const commands = staleWorkers.slice(0, MAX_LISTED_COMMANDS).map(({ command }) => command);
+  const overflowLines =
+    staleWorkers.length > MAX_LISTED_COMMANDS ? [`# and ${staleWorkers.length - MAX_LISTED_COMMANDS} more`] : [];
+  const message = `${staleWorkers.length} Deployments in ${namespace} run the same image as stable, but are not updated by this release: ${formatNameList(staleWorkers.map(({ name }) => name))}.`;
+  const advice = [adviceIntro, ...commands, ...overflowLines].join('\n');
+  return [createFinding('image-worker-left-behind', 'image', message, advice)];
+};
+
+const checkMutableImageTags = (images: readonly ContainerImage[]): readonly Finding[] =>
+  images
+    .filter(({ image }) => hasMovingTag(image))
+    .map(({ image }) =>
+      createFinding(
+        'image-mutable-tag',
+        'image',
+        `${image} uses a tag that is usually mutable. Pods that start later may run a different build than the one analysed. Give each build a unique tag, such as the commit SHA, or use its digest.`,
+      ),
+    );
+
+/**
+ * Builds are often pushed under both a unique tag and `latest`, so stable's mutable tag may already point to the new
+ * build.
+ */
+const checkStableMutableTag = (stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] =>
+  images.flatMap(({ container, image }) => {
+    const stableImage = stable.containers.find(({ name }) => name === container)?.image ?? '';
+    if (
+      !hasMovingTag(stableImage) ||
+      hasMovingTag(image) ||
+      getImageRepository(stableImage) !== getImageRepository(image)
+    )
+      return [];
+    const message = `Stable runs ${stableImage}. If that tag points to the new build too, stable's new pods run it without analysis, also after a rollback.`;
+    return [createFinding('image-stable-mutable-tag', 'image', message, 'Pin stable to the digest it runs.')];
+  });
+
+/** Detects a local build name without a registry, which the cluster would pull from Docker Hub. */
+const checkImagesWithoutRegistry = (stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] =>
+  images.flatMap(({ container, image }) => {
+    const stableImage = stable.containers.find(({ name }) => name === container)?.image;
+    const name = image.replace(/[:@].*/, '');
+    if (stableImage === undefined || !getImageRepository(image).startsWith('docker.io/')) return [];
+    const runningRepository = getImageRepository(stableImage);
+    if (runningRepository === getImageRepository(image) || !runningRepository.endsWith(`/${name}`)) return [];
+    const message = `${image} has no registry, so it is pulled from Docker Hub as ${getImageRepository(image)}. Container "${container}" currently runs ${stableImage}.`;
+    const advice = `If this is the local build name, use ${runningRepository} instead of ${name}.`;
+    return [createFinding('image-without-registry', 'image', message, advice)];
+  });
+
+/**
+ * Warns about likely mistakes in the released images: containers or workers left behind, a missing registry, or mutable
+ * tags.
+ */
+export const checkReleasedImages = (
+  discovery: Discovery,
+  stable: Deployment,
+  images: readonly ContainerImage[],
+): readonly Finding[] => [
+  ...checkContainersLeftBehind(stable, listContainersWithNewImages(stable, images)),
+  ...checkWorkersLeftBehind(discovery, stable, images),
+  ...checkImagesWithoutRegistry(stable, images),
+  ...checkMutableImageTags(images),
+  ...checkStableMutableTag(stable, images),
+];

@@ -1,0 +1,163 @@
+// Reads the status of both Knative revisions, and the progress of each stage.
+
+import { isConditionTrue } from '../../kube/objects/conditions.ts';
+import {
+  buildKnativeServiceRef,
+  findUpToDateCondition,
+  getKnativeTemplate,
+  getLatestCreatedRevision,
+  getLatestReadyRevision,
+  isSameKnativeTemplate,
+} from '../../kube/objects/knative.ts';
+import type { KubeObject, ObjectCache } from '../../kube/objects/objects.ts';
+import { formatObjectRef, getCachedObject, toCacheKey } from '../../kube/objects/objects.ts';
+import type { StageProgress, VersionStatus } from '../../model/observation.ts';
+import type { Target } from '../../model/plan.ts';
+import type { WorkloadStage } from '../../model/rollout.ts';
+import { asRecord, asString } from '../../util/shape.ts';
+import type { VersionRole } from '../../util/units.ts';
+import { describeWorstPodProblem } from '../deployment/read/pod-problem.ts';
+import { buildRestartFingerprintsByPod } from '../deployment/read/restarts.ts';
+import { asRecordArray, listPodSpecContainers, toSanitizedLine } from '../deployment/read/shape.ts';
+import { hashPodTemplate } from '../deployment/read/template.ts';
+import { createPendingProgress, PROGRESS_DONE } from '../requests.ts';
+import {
+  buildRevisionPodListRef,
+  describeFailedCondition,
+  getRevisionRef,
+  isTrafficPinnedInSpec,
+  isTrafficPinnedInStatus,
+  listRevisionPods,
+} from './read.ts';
+
+/**
+ * Hashes the Knative Service's template in order to detect outside changes. The released template hashes as the
+ * original, because this rollout deployed it. The original is also assumed if the Service was not read.
+ */
+const hashStableTemplate = (cache: ObjectCache, target: Target): string => {
+  const service = getCachedObject(cache, buildKnativeServiceRef(target));
+  const currentTemplate = service === null ? null : getKnativeTemplate(service);
+  const isReleasedOrUnknown =
+    currentTemplate === null || isSameKnativeTemplate(currentTemplate, target.succeeds?.released);
+  return hashPodTemplate(isReleasedOrUnknown ? asRecord(target.succeeds?.before) : currentTemplate);
+};
+
+const describeRevisionProblem = (revision: KubeObject, pods: readonly KubeObject[]): string | null => {
+  if (isConditionTrue(findUpToDateCondition(revision, 'Ready'))) return null;
+  const conditionFailure = describeFailedCondition(revision, 'Ready');
+  return describeWorstPodProblem(pods) ?? (conditionFailure === null ? null : toSanitizedLine(conditionFailure));
+};
+
+/**
+ * Reports a revision as a single pod that is ready whenever the revision is. Knative decides the real pod count, which
+ * may be zero.
+ */
+const readRevisionStatus = (cache: ObjectCache, target: Target, version: VersionRole): VersionStatus | null => {
+  const revision = getCachedObject(cache, getRevisionRef(target, version));
+  if (revision === null || cache.objects.get(toCacheKey(buildKnativeServiceRef(target))) === null) return null;
+  const isReady = isConditionTrue(findUpToDateCondition(revision, 'Ready'));
+  const pods = listRevisionPods(cache, target, version);
+  const werePodsRead = cache.lists.has(toCacheKey(buildRevisionPodListRef(cache, target, version)));
+  const digests = asRecordArray(asRecord(revision['status'])['containerStatuses']).map(({ imageDigest }) =>
+    asString(imageDigest),
+  );
+  const spec = asRecord(revision['spec']);
+  return {
+    uid: revision.metadata.uid ?? '',
+    replicas: 1,
+    ready: isReady ? 1 : 0,
+    endpoints: null,
+    rolledOut: isReady,
+    template: version === 'stable' ? hashStableTemplate(cache, target) : hashPodTemplate({ spec }),
+    images: listPodSpecContainers(spec).map(({ name, image }) => ({ container: name, image })),
+    imageIds: digests.filter((digest) => digest !== null && digest !== '').sort() as readonly string[],
+    problem: describeRevisionProblem(revision, pods),
+    lives: werePodsRead ? buildRestartFingerprintsByPod(pods) : null,
+  };
+};
+
+export const observeKnativeRevisions = (
+  cache: ObjectCache,
+  target: Target,
+): Readonly<Record<VersionRole, VersionStatus | null>> => ({
+  stable: readRevisionStatus(cache, target, 'stable'),
+  canary: readRevisionStatus(cache, target, 'canary'),
+});
+
+const getTrafficPinProgress = (service: KubeObject, target: Target): StageProgress =>
+  isTrafficPinnedInSpec(service, target) &&
+  isConditionTrue(findUpToDateCondition(service, 'RoutesReady')) &&
+  isTrafficPinnedInStatus(service)
+    ? PROGRESS_DONE
+    : createPendingProgress(`Knative to pin traffic to revision ${target.succeeds?.stable}`);
+
+/**
+ * Condition reasons that mean a Knative revision will never become ready (pkg/apis/serving/v1/revision_lifecycle.go).
+ */
+const FATAL_REVISION_REASONS = new Set(['ContainerMissing', 'ProgressDeadlineExceeded']);
+
+/**
+ * Returns the name of the revision that Knative created for the released template. Returns null until Knative has
+ * reconciled that template, which the reason `OutOfDate` indicates (MarkConfigurationNotReconciled in
+ * pkg/apis/serving/v1/service_lifecycle.go).
+ */
+const findCreatedRevisionName = (service: KubeObject, target: Target): string | null => {
+  const configurationsReady = findUpToDateCondition(service, 'ConfigurationsReady');
+  const hasReleasedTemplate = isSameKnativeTemplate(getKnativeTemplate(service), target.succeeds?.released);
+  return hasReleasedTemplate && configurationsReady !== null && configurationsReady['reason'] !== 'OutOfDate'
+    ? getLatestCreatedRevision(service)
+    : null;
+};
+
+const getCanaryRevisionProgress = (cache: ObjectCache, service: KubeObject, target: Target): StageProgress => {
+  const revision = getCachedObject(cache, getRevisionRef(target, 'canary'));
+  const name = target.canaryDeployment;
+  if (revision === null) {
+    const createdName = findCreatedRevisionName(service, target);
+    return createdName === null || createdName === name
+      ? createPendingProgress(`Knative to create revision ${name}`)
+      : {
+          kind: 'failed',
+          code: 'canary-not-ready',
+          reason: `Knative created revision ${createdName} instead of ${name}`,
+        };
+  }
+  const readyCondition = findUpToDateCondition(revision, 'Ready');
+  if (isConditionTrue(readyCondition)) return PROGRESS_DONE;
+  const reason = describeRevisionProblem(revision, listRevisionPods(cache, target, 'canary')) ?? 'it is starting';
+  return readyCondition?.['status'] === 'False' && FATAL_REVISION_REASONS.has(asString(readyCondition['reason']) ?? '')
+    ? { kind: 'failed', code: 'canary-not-ready', reason: `Revision ${name} cannot start: ${reason}` }
+    : createPendingProgress(`revision ${name} to be ready: ${reason}`);
+};
+
+/**
+ * The rollback waits until another revision is the latest ready one. Until then, `latestRevision: true` would route to
+ * the rejected canary.
+ */
+const getTemplateRestoreProgress = (service: KubeObject, target: Target): StageProgress => {
+  if (isSameKnativeTemplate(getKnativeTemplate(service), target.succeeds?.released))
+    return createPendingProgress('the old template to be restored');
+  const [latestCreatedName, latestReadyName] = [getLatestCreatedRevision(service), getLatestReadyRevision(service)];
+  const isReady =
+    isConditionTrue(findUpToDateCondition(service, 'ConfigurationsReady')) && latestCreatedName === latestReadyName;
+  if (isReady && latestReadyName !== target.canaryDeployment) return PROGRESS_DONE;
+  const reason = describeFailedCondition(service, 'ConfigurationsReady');
+  return createPendingProgress(
+    `a revision of the old version to be ready${reason === null ? '' : `: ${toSanitizedLine(reason)}`}`,
+  );
+};
+
+export const getKnativeStageProgress = (cache: ObjectCache, target: Target, stage: WorkloadStage): StageProgress => {
+  const service = getCachedObject(cache, buildKnativeServiceRef(target));
+  if (service === null) return createPendingProgress(`${formatObjectRef(buildKnativeServiceRef(target))} to exist`);
+  switch (stage.kind) {
+    case 'pin':
+      return getTrafficPinProgress(service, target);
+    case 'canary':
+      return getCanaryRevisionProgress(cache, service, target);
+    case 'withdraw':
+      return getTemplateRestoreProgress(service, target);
+    default:
+      return PROGRESS_DONE;
+  }
+};
