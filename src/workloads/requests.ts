@@ -45,8 +45,14 @@ export const planObjectDeletion = (
 /** Concatenates the planned requests, or returns the first error. */
 export const combinePlannedRequests = <Item>(
   results: readonly Result<readonly Item[], string>[],
-): Result<readonly Item[], string> =>
-  results.find((result) => !result.ok) ?? ok(results.flatMap((result) => (result.ok ? result.value : [])));
+): Result<readonly Item[], string> => {
+  const items: Item[] = [];
+  for (const result of results) {
+    if (!result.ok) return result;
+    items.push(...result.value);
+  }
+  return ok(items);
+};
 
 /**
  * Builds a JSON patch that applies only to the object with this UID, and only while it has this run's fencing token.
@@ -67,14 +73,13 @@ export const buildSetImageOperations = (
   { list, index, name, image }: ContainerEntry,
   newImage: string,
 ): readonly PatchOperation[] => {
+  if (image === newImage) return [];
   const path = `/spec/template/spec/${list}/${index}`;
-  return image === newImage
-    ? []
-    : [
-        buildTestOperation(`${path}/name`, name),
-        buildTestOperation(`${path}/image`, image),
-        buildAddOperation(`${path}/image`, newImage),
-      ];
+  return [
+    buildTestOperation(`${path}/name`, name),
+    buildTestOperation(`${path}/image`, image),
+    buildAddOperation(`${path}/image`, newImage),
+  ];
 };
 
 export const buildSetReplicasOperations = ({ replicas }: Deployment, newReplicas: number): readonly PatchOperation[] =>

@@ -69,27 +69,28 @@ export const chooseCanaryLabelChanges = (
 ): RelabelResult => {
   const others = listNonCanaryObjects(discovery, service);
   const sharedService = discovery.request.unit === 'pods' ? service : null;
-  const services = others.services.flatMap((candidate) => {
+  const otherServices: LabelConstraints['avoid'][number][] = [];
+  const sharedSelectors: LabelSelector[] = [];
+  for (const candidate of others.services) {
     const selector = getServiceSelector(candidate);
-    return selector === null ? [] : [{ one: candidate, what: `Service ${candidate.metadata.name}`, selector }];
-  });
-  const otherServices = services.filter(({ one: candidate }) => candidate !== sharedService);
+    if (selector === null) continue;
+    if (candidate === sharedService) sharedSelectors.push(selector);
+    else otherServices.push({ what: `Service ${candidate.metadata.name}`, selector });
+  }
   const deployments = [stable, ...others.deployments.filter(({ name }) => name !== stable.name)].map(
     ({ name, selector }) => ({ what: `Deployment ${name}`, selector }),
   );
   const constraints: LabelConstraints = {
     labels: withoutTrackingMetadata(stable.labels),
     prefer: listSelectorKeys(stable.selector),
-    keep: services.filter(({ one: candidate }) => candidate === sharedService).map(({ selector }) => selector),
+    keep: sharedSelectors,
     avoid: [...otherServices, ...deployments],
   };
-  const strictResult = findMinimalLabelChanges(constraints);
-  const result =
-    strictResult.kind === 'found'
-      ? strictResult
-      : sharedService === null
-        ? findMinimalLabelChanges({ ...constraints, avoid: otherServices })
-        : NO_LABEL_CHANGES;
+  let result = findMinimalLabelChanges(constraints);
+  if (result.kind === 'impossible') {
+    result =
+      sharedService === null ? findMinimalLabelChanges({ ...constraints, avoid: otherServices }) : NO_LABEL_CHANGES;
+  }
   if (result.kind === 'impossible') return result;
   const relabel = hasNoLabels(result.relabel) ? CANARY_LABEL : result.relabel;
   return { kind: 'found', relabel: { ...relabel, ...findRequiredTrackingLabels(stable, sharedService) } };
@@ -138,11 +139,10 @@ export const checkCanarySelectorOverlap = (
   service: KubeObject | null,
   relabel: Labels,
 ): readonly Finding[] => {
+  const selectors = [buildCanaryDeploymentSelector(stable, relabel)];
   const hasCanaryService = service !== null && discovery.request.unit === 'requests';
-  const selectors: readonly LabelSelector[] = [
-    buildCanaryDeploymentSelector(stable, relabel),
-    ...(hasCanaryService ? [{ matchLabels: buildCanaryServiceSelector(service, relabel), matchExpressions: [] }] : []),
-  ];
+  if (hasCanaryService)
+    selectors.push({ matchLabels: buildCanaryServiceSelector(service, relabel), matchExpressions: [] });
   const { deployments, pods } = listNonCanaryObjects(discovery, service);
   const overlap = [
     ...deployments.map(({ name, labels }) => ({ what: `Deployment ${name}`, labels })),

@@ -87,15 +87,15 @@ const listHpaBoundsToPin = (
   bounds: { readonly minimum: number | null; readonly maximum: number },
   initialReplicas: number,
   unit: Discovery['request']['unit'],
-): PinnedAutoscaler['fields'] => [
-  ...((bounds.minimum ?? 1) < initialReplicas
-    ? [{ path: MIN_REPLICAS_PATH, was: bounds.minimum, held: initialReplicas }]
-    : []),
+): PinnedAutoscaler['fields'] => {
+  const fields: PinnedAutoscaler['fields'][number][] = [];
+  if ((bounds.minimum ?? 1) < initialReplicas)
+    fields.push({ path: MIN_REPLICAS_PATH, was: bounds.minimum, held: initialReplicas });
   // If pod counts set the weight, `maxReplicas` is pinned too, because an extra stable pod would change the weight.
-  ...(unit === 'pods' && bounds.maximum !== initialReplicas
-    ? [{ path: MAX_REPLICAS_PATH, was: bounds.maximum, held: initialReplicas }]
-    : []),
-];
+  if (unit === 'pods' && bounds.maximum !== initialReplicas)
+    fields.push({ path: MAX_REPLICAS_PATH, was: bounds.maximum, held: initialReplicas });
+  return fields;
+};
 
 /**
  * Reports an HPA that the rollout cannot pin, because its bounds are about to resize stable or because its owner would
@@ -122,13 +122,12 @@ const checkHpaCanBePinned = (
     const message = `${stable} ${clause} requires at least ${minimum}. Stable is about to be scaled up, which would change the weight.`;
     findings.push(createFinding('hpa-scaling-up', where, message, 'Wait for scaling to finish.'));
   }
-  if (owner === undefined) return findings;
-  const message = `${where} is owned by ${toSanitizedLine(`${owner.kind} ${owner.name}`)}, which would revert the minReplicas that the rollout pins.`;
-  const advice = "Configure the owner to keep minReplicas at stable's current pod count during the release.";
-  return [
-    ...findings,
-    createFinding('hpa-owned', where, message, advice, { allow: `HorizontalPodAutoscaler/${name}` }),
-  ];
+  if (owner !== undefined) {
+    const message = `${where} is owned by ${toSanitizedLine(`${owner.kind} ${owner.name}`)}, which would revert the minReplicas that the rollout pins.`;
+    const advice = "Configure the owner to keep minReplicas at stable's current pod count during the release.";
+    findings.push(createFinding('hpa-owned', where, message, advice, { allow: `HorizontalPodAutoscaler/${name}` }));
+  }
+  return findings;
 };
 
 /** The canary's HPA starts with `minReplicas: 1`. The minimum is raised just before each scale-up of the canary. */

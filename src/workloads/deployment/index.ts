@@ -122,10 +122,11 @@ export const deploymentWorkload: Workload = {
       .map(({ metadata }) => metadata.name),
   stable: (namespace, name) => createObjectRef(DEPLOYMENT, namespace, name),
   canary: (target) => getDeploymentRef(target, 'canary'),
-  marked: (target) => [
-    getDeploymentRef(target, 'stable'),
-    ...(target.autoscaler === null ? [] : [target.autoscaler.ref]),
-    ...(target.pair === null ? [] : [getDeploymentRef(target, 'canary')]),
-  ],
+  marked: (target) => {
+    const refs = [getDeploymentRef(target, 'stable')];
+    if (target.autoscaler !== null) refs.push(target.autoscaler.ref);
+    if (target.pair !== null) refs.push(getDeploymentRef(target, 'canary'));
+    return refs;
+  },
   pods: listVersionPods,
 };

@@ -117,9 +117,10 @@ const summarizeRunningImages = (
     role === 'stable'
       ? runningImages
       : [...runningImages, ...runningImages.flatMap((image) => listDigestAliases(cache, image))];
-  const imagesWithPlatform = comparableImages.flatMap(({ id, platform }) =>
-    platform === null ? [] : [{ id, platform }],
-  );
+  const imagesWithPlatform: { id: string; platform: string }[] = [];
+  for (const { id, platform } of comparableImages) {
+    if (platform !== null) imagesWithPlatform.push({ id, platform });
+  }
   const platforms = [...new Map(imagesWithPlatform.map((image) => [toCanonicalJson(image), image])).entries()].sort(
     ([a], [b]) => (a < b ? -1 : 1),
   );
@@ -197,11 +198,9 @@ const describeEvictedPod = ({ status, replicas }: Deployment, pods: readonly Kub
   if (status.ready > 0 || replicas === 0) return null;
   const disruptions = pods.map((pod) => ({ pod, condition: findStatusCondition(pod['status'], 'DisruptionTarget') }));
   const eviction = disruptions.find(({ condition }) => condition?.['status'] === 'True');
-  return eviction === undefined
-    ? null
-    : toSanitizedLine(
-        `pod ${eviction.pod.metadata.name} was evicted (${asString(eviction.condition?.['reason']) ?? 'no reason given'})`,
-      );
+  if (eviction === undefined) return null;
+  const reason = asString(eviction.condition?.['reason']) ?? 'no reason given';
+  return toSanitizedLine(`pod ${eviction.pod.metadata.name} was evicted (${reason})`);
 };
 
 /**

@@ -2,6 +2,7 @@
 import { hasHashedEnvValues, withEnvValuesRestored } from '../../kube/objects/env-digests.ts';
 import { type FencingGuard, readFencingToken } from '../../kube/objects/fencing-tokens.ts';
 import { isSameImage } from '../../kube/objects/image-name.ts';
+import type { PatchOperation } from '../../kube/objects/json-patch.ts';
 import { buildAddOperation, buildTestOperation } from '../../kube/objects/json-patch.ts';
 import { isOwnedByThisRun, listCopiedResources } from '../../kube/objects/managed.ts';
 import {
@@ -69,22 +70,18 @@ const findCanaryServiceSelector = (
 const planCanarySelectorRestore = (cache: ObjectCache, target: Target, guard: FencingGuard): PlannedRequests => {
   if (target.service === null || target.canaryService === null) return ok([]);
   const ref = getServiceRef(target, target.canaryService);
-  const [canaryService, stableService] = [
-    getCachedObject(cache, ref),
-    getCachedObject(cache, getServiceRef(target, target.service)),
-  ];
-  if (
-    canaryService === null ||
-    stableService === null ||
-    toCanonicalJson(getServiceSelector(canaryService)) !== toCanonicalJson(getServiceSelector(stableService))
-  )
-    return ok([]);
+  const canaryService = getCachedObject(cache, ref);
+  const stableService = getCachedObject(cache, getServiceRef(target, target.service));
+  if (canaryService === null || stableService === null) return ok([]);
+  const pointsToStable =
+    toCanonicalJson(getServiceSelector(canaryService)) === toCanonicalJson(getServiceSelector(stableService));
+  if (!pointsToStable) return ok([]);
   const selector = findCanaryServiceSelector(cache, target, stableService);
-  return selector === null || (readVersionStatus(cache, target, 'canary')?.ready ?? 0) === 0
-    ? problem(
-        `${formatObjectRef(ref)} points to stable, and cannot be switched back because the canary has no ready pod.`,
-      )
-    : ok([buildFencedPatch(canaryService, ref, guard, [buildAddOperation('/spec/selector', selector)])]);
+  if (selector === null || (readVersionStatus(cache, target, 'canary')?.ready ?? 0) === 0)
+    return problem(
+      `${formatObjectRef(ref)} points to stable, and cannot be switched back because the canary has no ready pod.`,
+    );
+  return ok([buildFencedPatch(canaryService, ref, guard, [buildAddOperation('/spec/selector', selector)])]);
 };
 
 const planCanaryServiceCreation = (cache: ObjectCache, target: Target, guard: FencingGuard): PlannedRequests => {
@@ -131,13 +128,12 @@ const planCanaryStage = (
   const deploymentRequests = planCanaryDeployment(cache, target, replicas, guard);
   if (!deploymentRequests.ok) return deploymentRequests;
   const selectorRequests = planCanarySelectorRestore(cache, target, guard);
-  return selectorRequests.ok
-    ? ok([
-        ...planCanaryMinReplicasRaise(cache, target, replicas, guard),
-        ...deploymentRequests.value,
-        ...selectorRequests.value,
-      ])
-    : selectorRequests;
+  if (!selectorRequests.ok) return selectorRequests;
+  return ok([
+    ...planCanaryMinReplicasRaise(cache, target, replicas, guard),
+    ...deploymentRequests.value,
+    ...selectorRequests.value,
+  ]);
 };
 
 const planCanaryDeployment = (
@@ -198,18 +194,18 @@ const findPreviousStableVersion = (
 const planStableRevert = (
   cache: ObjectCache,
   target: Target,
-  stage: Extract<WorkloadStage, { kind: 'revert-stable' }>,
+  stage: RevertStableStage,
   guard: FencingGuard,
 ): PlannedRequests => {
   const stable = findVersionDeployment(cache, target, 'stable');
   if (stable === null) return buildObjectMissingError(getDeploymentRef(target, 'stable'));
   if (!hasReleasedVersion(stable, target)) return ok([]);
   const previousVersion = findPreviousStableVersion(cache, target, stage);
-  return previousVersion === null
-    ? problem(
-        "The old version's ReplicaSet no longer exists. Deploy the old version or a fix to stable, then run `command: abort` again.",
-      )
-    : planStableUpdate(cache, { ...target, ...previousVersion }, guard);
+  if (previousVersion === null)
+    return problem(
+      "The old version's ReplicaSet no longer exists. Deploy the old version or a fix to stable, then run `command: abort` again.",
+    );
+  return planStableUpdate(cache, { ...target, ...previousVersion }, guard);
 };
 
 /**
@@ -236,18 +232,13 @@ const planStableImageUpdate = (
   target: Target,
   guard: FencingGuard,
 ): PlannedRequests => {
-  const changes = target.images.map((releasedImage) => ({
-    wanted: releasedImage,
-    found: stable.containers.find(({ name }) => name === releasedImage.container),
-  }));
-  const missingContainer = changes.find(({ found: container }) => container === undefined);
-  if (missingContainer !== undefined)
-    return problem(`${formatObjectRef(ref)} no longer has a container "${missingContainer.wanted.container}".`);
-  const operations = changes.flatMap(({ wanted: releasedImage, found: container }) =>
-    container === undefined || isSameImage(container.image, releasedImage.image)
-      ? []
-      : buildSetImageOperations(container, releasedImage.image),
-  );
+  const operations: PatchOperation[] = [];
+  for (const { container: containerName, image } of target.images) {
+    const container = stable.containers.find(({ name }) => name === containerName);
+    if (container === undefined)
+      return problem(`${formatObjectRef(ref)} no longer has a container "${containerName}".`);
+    if (!isSameImage(container.image, image)) operations.push(...buildSetImageOperations(container, image));
+  }
   return ok(operations.length === 0 ? [] : [buildFencedPatch(stable.object, ref, guard, operations)]);
 };
 
@@ -325,7 +316,7 @@ export const planDeploymentStage = (
   );
   const template = toJson(withEnvValuesRestored(asRecord(target.template), runningTemplates));
   const requests = planRequestsForStage(cache, { ...target, template }, stage, guard);
-  return requests.ok && hasHashedEnvValues(requests.value)
-    ? problem('The new `env` values are not in the saved state, and there is no canary to copy them from.')
-    : requests;
+  if (requests.ok && hasHashedEnvValues(requests.value))
+    return problem('The new `env` values are not in the saved state, and there is no canary to copy them from.');
+  return requests;
 };

@@ -123,8 +123,6 @@ export const buildPodsRegexByVersion = (
   canary: buildVersionPodsRegex(cache, target, 'canary'),
 });
 
-const isUserOwnedCanary = ({ pair }: Target, version: VersionRole): boolean => version === 'canary' && pair !== null;
-
 /**
  * The `pod-template-hash` label distinguishes the new version's pods from older ones. Returns null until the new
  * ReplicaSet exists.
@@ -172,12 +170,12 @@ const excludeCanaryFromSelector = (
  */
 const findVersionPodSelector = (cache: ObjectCache, target: Target, version: VersionRole): LabelSelector | null => {
   const deployment = findVersionDeployment(cache, target, version);
-  if (deployment !== null && version === 'stable') return excludeCanaryFromSelector(cache, target, deployment);
-  if (deployment !== null)
-    return isUserOwnedCanary(target, version)
-      ? buildNewVersionPodSelector(cache, target, deployment.selector)
-      : deployment.selector;
-  const stable = version === 'canary' ? findVersionDeployment(cache, target, 'stable') : null;
+  if (version === 'stable') return deployment === null ? null : excludeCanaryFromSelector(cache, target, deployment);
+  if (deployment !== null) {
+    const isUserOwned = target.pair !== null;
+    return isUserOwned ? buildNewVersionPodSelector(cache, target, deployment.selector) : deployment.selector;
+  }
+  const stable = findVersionDeployment(cache, target, 'stable');
   return stable === null ? null : buildCanaryDeploymentSelector(withReleasedTemplate(stable, target), target.relabel);
 };
 

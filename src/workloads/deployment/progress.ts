@@ -81,9 +81,8 @@ const getCanaryStageProgress = (cache: ObjectCache, target: Target, replicas: nu
   const versionStatus = readVersionStatus(cache, target, 'canary');
   if (deployment === null || versionStatus === null)
     return createPendingProgress(`${formatObjectRef(getDeploymentRef(target, 'canary'))} to be created`);
-  const waitingFor =
-    (target.pair === null ? null : describePendingCanaryUpdate(deployment, target, replicas)) ??
-    describeMissingReadyPods(target, 'canary', versionStatus, deployment, replicas);
+  const pendingUpdate = target.pair === null ? null : describePendingCanaryUpdate(deployment, target, replicas);
+  const waitingFor = pendingUpdate ?? describeMissingReadyPods(target, 'canary', versionStatus, deployment, replicas);
   if (waitingFor === null && deployment.replicas >= replicas) return PROGRESS_DONE;
   const startFailure = findPermanentStartFailure(listVersionPods(cache, target, 'canary'));
   if (startFailure !== null)

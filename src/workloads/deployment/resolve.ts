@@ -41,12 +41,11 @@ const makeHpaFindingsUnwaivable = (
   stable: Deployment,
   relabel: Labels | null,
   scalingFindings: readonly Finding[],
-): readonly Finding[] =>
-  discovery.request.unit === 'pods' &&
-  relabel !== null &&
-  matchesLabelSelector(stable.selector, { ...stable.labels, ...relabel })
-    ? scalingFindings.map(({ allow: _allow, ...rest }) => rest)
-    : scalingFindings;
+): readonly Finding[] => {
+  if (discovery.request.unit !== 'pods' || relabel === null) return scalingFindings;
+  const doesHpaCountCanaryPods = matchesLabelSelector(stable.selector, { ...stable.labels, ...relabel });
+  return doesHpaCountCanaryPods ? scalingFindings.map(({ allow: _allow, ...rest }) => rest) : scalingFindings;
+};
 
 type ResolveResult = ReturnType<Workload['resolve']>;
 
@@ -63,26 +62,21 @@ const buildNameTakenFinding = (discovery: Discovery, kind: string, object: KubeO
       passes: 'perhaps',
     });
   }
-  if (object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE && kind in COPIED_RESOURCE_KINDS) {
+  const isCreatedByAction = object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE;
+  if (isCreatedByAction && kind in COPIED_RESOURCE_KINDS) {
     // A policy may cover the pods of several Deployments, so its copy may belong to another rollout that is still
     // running.
     const advice = `Wait for that rollout to end. If none is in progress, delete it with \`${deleteCommand}\`.`;
     const message = `${where} was created by another rollout, and the canary's copy needs that name.`;
     return createFinding('canary-leftover', where, message, advice);
   }
-  return object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE
-    ? createFinding(
-        'canary-leftover',
-        where,
-        `${where} is left over from another rollout.`,
-        `Delete it with \`${deleteCommand}\`.`,
-      )
-    : createFinding(
-        'canary-name-taken',
-        where,
-        `${where} already exists and was not created by this action, but the canary needs that name.`,
-        `Rename it, or delete it with \`${deleteCommand}\` if it is unused.${kind === 'Deployment' ? USE_AS_CANARY_ADVICE : ''}`,
-      );
+  if (isCreatedByAction) {
+    const message = `${where} is left over from another rollout.`;
+    return createFinding('canary-leftover', where, message, `Delete it with \`${deleteCommand}\`.`);
+  }
+  const message = `${where} already exists and was not created by this action, but the canary needs that name.`;
+  const advice = `Rename it, or delete it with \`${deleteCommand}\` if it is unused.${kind === 'Deployment' ? USE_AS_CANARY_ADVICE : ''}`;
+  return createFinding('canary-name-taken', where, message, advice);
 };
 
 const checkCanaryNamesAvailable = (discovery: Discovery, canaryService: string | null): readonly Finding[] => {
@@ -98,29 +92,15 @@ const checkCanaryNamesAvailable = (discovery: Discovery, canaryService: string |
   ];
 };
 
-/** Adds the policy and monitor copies that the `copy` input requests to the target. */
-const addPolicyCopiesToTarget = (
-  cache: ObjectCache,
-  discovery: Discovery,
-  stable: Deployment,
-  service: KubeObject | null,
-  target: NonNullable<ResolveResult['target']>,
-): ResolveResult => {
-  const { request } = discovery;
-  const canary =
-    target.pair === null ? null : (discovery.deployments.find(({ name }) => name === target.canaryDeployment) ?? null);
-  const { companions, findings } = buildCanaryPolicyCopies({ cache, request, target, stable, canary, service });
-  const nameConflicts = findCopyNameConflicts({ cache, request }, companions).map((object) =>
-    buildNameTakenFinding(discovery, object.kind, object),
-  );
-  return {
-    target: { ...target, companions: [...target.companions, ...companions] },
-    findings: [...findings, ...nameConflicts],
-  };
-};
+/**
+ * Resolves the target and reports every reason not to start. A target is returned whenever possible, even with errors,
+ * because later pre-flight checks need it.
+ */
+export const resolveDeploymentTarget = (cache: ObjectCache, request: WorkloadRequest): ResolveResult => {
+  const discovery = readDiscoveryFromCache(cache, request);
+  const { stable } = discovery;
+  if (stable === null) return { target: null, findings: [buildDeploymentMissingFinding(cache, discovery)] };
 
-const resolveTargetForStable = (cache: ObjectCache, discovery: Discovery, stable: Deployment): ResolveResult => {
-  const { request } = discovery;
   const { version, findings: versionFindings } = resolveReleasedVersion(discovery, stable);
   const releasedStable = version?.next ?? stable;
   const { service, findings: serviceFindings } = findStableService(discovery, stable);
@@ -133,6 +113,7 @@ const resolveTargetForStable = (cache: ObjectCache, discovery: Discovery, stable
   const scaling = planStableAutoscaling(discovery, stable);
   const labelResult = adoption === null ? chooseCanaryLabelChanges(discovery, releasedStable, service) : null;
   const relabel = adopted?.relabel ?? (labelResult?.kind === 'found' ? labelResult.relabel : null);
+
   const findings = [
     ...checkStableHealth(discovery, stable),
     ...checkStableOwnership(discovery, stable),
@@ -143,15 +124,17 @@ const resolveTargetForStable = (cache: ObjectCache, discovery: Discovery, stable
     ...checkRemovedPortsAndFields(discovery, stable, releasedStable, service),
     ...(adoption?.findings ?? []),
     ...checkCanaryNamesAvailable(discovery, canaryService),
-    ...(labelResult?.kind === 'impossible' ? [buildLabelsInseparableFinding(discovery, stable, labelResult.what)] : []),
-    ...(labelResult?.kind === 'found'
-      ? checkCanarySelectorOverlap(discovery, releasedStable, service, labelResult.relabel)
-      : []),
-    ...(labelResult?.kind === 'found'
-      ? checkDistinguishingLabelsUnchanged(discovery, stable, releasedStable, labelResult.relabel)
-      : []),
   ];
+  if (labelResult?.kind === 'impossible') {
+    findings.push(buildLabelsInseparableFinding(discovery, stable, labelResult.what));
+  } else if (labelResult?.kind === 'found') {
+    findings.push(
+      ...checkCanarySelectorOverlap(discovery, releasedStable, service, labelResult.relabel),
+      ...checkDistinguishingLabelsUnchanged(discovery, stable, releasedStable, labelResult.relabel),
+    );
+  }
   if (relabel === null || version === null) return { target: null, findings };
+
   const previewIdentity =
     request.preview === undefined || service === null || canaryService === null || adopted !== null
       ? null
@@ -177,21 +160,16 @@ const resolveTargetForStable = (cache: ObjectCache, discovery: Discovery, stable
     ...(preview === null ? {} : { preview }),
     annotations: request.annotations,
   };
-  const copies = addPolicyCopiesToTarget(cache, discovery, stable, service, target);
-  const previewConflicts =
-    previewIdentity === null ? [] : checkPreviewPodConflicts(discovery, releasedStable, previewIdentity);
-  return { target: copies.target, findings: [...findings, ...copies.findings, ...previewConflicts] };
-};
 
-/**
- * Resolves the target and reports every reason not to start. A target is returned whenever possible, even with errors,
- * because later pre-flight checks need it.
- */
-export const resolveDeploymentTarget = (cache: ObjectCache, request: WorkloadRequest): ResolveResult => {
-  const discovery = readDiscoveryFromCache(cache, request);
-  return discovery.stable === null
-    ? { target: null, findings: [buildDeploymentMissingFinding(cache, discovery)] }
-    : resolveTargetForStable(cache, discovery, discovery.stable);
+  const canary =
+    adopted === null ? null : (discovery.deployments.find(({ name }) => name === target.canaryDeployment) ?? null);
+  const copies = buildCanaryPolicyCopies({ cache, request, target, stable, canary, service });
+  findings.push(...copies.findings);
+  for (const object of findCopyNameConflicts({ cache, request }, copies.companions)) {
+    findings.push(buildNameTakenFinding(discovery, object.kind, object));
+  }
+  if (previewIdentity !== null) findings.push(...checkPreviewPodConflicts(discovery, releasedStable, previewIdentity));
+  return { target: { ...target, companions: [...target.companions, ...copies.companions] }, findings };
 };
 
 /**

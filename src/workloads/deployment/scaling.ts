@@ -193,11 +193,10 @@ export const planCanaryMinReplicasRaise = (
   const minimum = spec?.minReplicas ?? null;
   if ((minimum ?? 1) >= replicas || readFencingToken(object, guard.holder) !== guard.holder.value) return [];
   const maximum = spec?.maxReplicas ?? replicas;
-  return [
-    buildFencedPatch(object, ref, guard, [
-      buildFieldUnchangedTest(object, { path: MIN_REPLICAS_PATH, was: null, held: null, now: minimum }),
-      buildAddOperation(MIN_REPLICAS_PATH, replicas),
-      ...(maximum < replicas ? [buildAddOperation(MAX_REPLICAS_PATH, replicas)] : []),
-    ]),
+  const operations = [
+    buildFieldUnchangedTest(object, { path: MIN_REPLICAS_PATH, was: null, held: null, now: minimum }),
+    buildAddOperation(MIN_REPLICAS_PATH, replicas),
   ];
+  if (maximum < replicas) operations.push(buildAddOperation(MAX_REPLICAS_PATH, replicas));
+  return [buildFencedPatch(object, ref, guard, operations)];
 };

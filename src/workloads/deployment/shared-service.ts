@@ -117,13 +117,11 @@ const METRICS_BY_PODS_ADVICE =
  * If Istio subsets separate the versions, the other pods are neither workers nor idle. The advice is then to route by
  * subset.
  */
-const withSubsetRoutingAdvice = (refusal: Finding, { request }: Discovery, { own }: ServiceSubsets): Finding =>
-  request.unit === 'pods'
-    ? refusal
-    : {
-        ...refusal,
-        advice: `Route by subsets in a VirtualService, and set \`route\` to it. Then only traffic to \`subset: ${toSanitizedLine(own[0] ?? '')}\` is split. For other routers, give these pods their own Service.`,
-      };
+const withSubsetRoutingAdvice = (refusal: Finding, { request }: Discovery, { own }: ServiceSubsets): Finding => {
+  if (request.unit === 'pods') return refusal;
+  const advice = `Route by subsets in a VirtualService, and set \`route\` to it. Then only traffic to \`subset: ${toSanitizedLine(own[0] ?? '')}\` is split. For other routers, give these pods their own Service.`;
+  return { ...refusal, advice };
+};
 
 /**
  * A Service that also selects other workloads' pods is supported only if the router uses subsets, and one subset

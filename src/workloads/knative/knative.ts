@@ -91,7 +91,7 @@ export const knativeWorkload: Workload = {
   progress: getKnativeStageProgress,
   observe: observeKnativeRevisions,
   podsExpression: buildRevisionPodsRegexes,
-  podsOf: buildRevisionPodListRef,
+  podsOf: (_cache, target, version) => buildRevisionPodListRef(target, version),
   isAsleep: isRevisionScaledToZero,
   stable: (namespace, deployment) => buildKnativeServiceRef({ namespace, deployment }),
   canary: (target) => getRevisionRef(target, 'canary'),

@@ -57,7 +57,7 @@ const readRevisionStatus = (cache: ObjectCache, target: Target, version: Version
   if (revision === null || cache.objects.get(toCacheKey(buildKnativeServiceRef(target))) === null) return null;
   const isReady = isConditionTrue(findUpToDateCondition(revision, 'Ready'));
   const pods = listRevisionPods(cache, target, version);
-  const werePodsRead = cache.lists.has(toCacheKey(buildRevisionPodListRef(cache, target, version)));
+  const werePodsRead = cache.lists.has(toCacheKey(buildRevisionPodListRef(target, version)));
   const digests = asRecordArray(asRecord(revision['status'])['containerStatuses']).map(({ imageDigest }) =>
     asString(imageDigest),
   );
@@ -84,12 +84,15 @@ export const observeKnativeRevisions = (
   canary: readRevisionStatus(cache, target, 'canary'),
 });
 
-const getTrafficPinProgress = (service: KubeObject, target: Target): StageProgress =>
-  isTrafficPinnedInSpec(service, target) &&
-  isConditionTrue(findUpToDateCondition(service, 'RoutesReady')) &&
-  isTrafficPinnedInStatus(service)
+const getTrafficPinProgress = (service: KubeObject, target: Target): StageProgress => {
+  const isPinned =
+    isTrafficPinnedInSpec(service, target) &&
+    isConditionTrue(findUpToDateCondition(service, 'RoutesReady')) &&
+    isTrafficPinnedInStatus(service);
+  return isPinned
     ? PROGRESS_DONE
     : createPendingProgress(`Knative to pin traffic to revision ${target.succeeds?.stable}`);
+};
 
 /**
  * Condition reasons that mean a Knative revision will never become ready (pkg/apis/serving/v1/revision_lifecycle.go).
@@ -114,20 +117,21 @@ const getCanaryRevisionProgress = (cache: ObjectCache, service: KubeObject, targ
   const name = target.canaryDeployment;
   if (revision === null) {
     const createdName = findCreatedRevisionName(service, target);
-    return createdName === null || createdName === name
-      ? createPendingProgress(`Knative to create revision ${name}`)
-      : {
-          kind: 'failed',
-          code: 'canary-not-ready',
-          reason: `Knative created revision ${createdName} instead of ${name}`,
-        };
+    if (createdName === null || createdName === name)
+      return createPendingProgress(`Knative to create revision ${name}`);
+    return {
+      kind: 'failed',
+      code: 'canary-not-ready',
+      reason: `Knative created revision ${createdName} instead of ${name}`,
+    };
   }
   const readyCondition = findUpToDateCondition(revision, 'Ready');
   if (isConditionTrue(readyCondition)) return PROGRESS_DONE;
   const reason = describeRevisionProblem(revision, listRevisionPods(cache, target, 'canary')) ?? 'it is starting';
-  return readyCondition?.['status'] === 'False' && FATAL_REVISION_REASONS.has(asString(readyCondition['reason']) ?? '')
-    ? { kind: 'failed', code: 'canary-not-ready', reason: `Revision ${name} cannot start: ${reason}` }
-    : createPendingProgress(`revision ${name} to be ready: ${reason}`);
+  const isFatal =
+    readyCondition?.['status'] === 'False' && FATAL_REVISION_REASONS.has(asString(readyCondition['reason']) ?? '');
+  if (isFatal) return { kind: 'failed', code: 'canary-not-ready', reason: `Revision ${name} cannot start: ${reason}` };
+  return createPendingProgress(`revision ${name} to be ready: ${reason}`);
 };
 
 /**

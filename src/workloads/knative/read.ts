@@ -37,21 +37,21 @@ const getRevisionName = ({ succeeds, canaryDeployment }: Target, version: Versio
 export const getRevisionRef = (target: Target, version: VersionRole): ObjectRef =>
   createObjectRef(KNATIVE_REVISION_KIND, target.namespace, getRevisionName(target, version));
 
-export const buildRevisionPodListRef = (_cache: ObjectCache, target: Target, version: VersionRole): ListRef =>
+export const buildRevisionPodListRef = (target: Target, version: VersionRole): ListRef =>
   createListRef(POD, target.namespace, `${REVISION_LABEL}=${getRevisionName(target, version)}`);
 
-const VERSION_ROLES: readonly VersionRole[] = ['stable', 'canary'];
-
-export const listKnativeReads = (target: Target, includePods: boolean): readonly ReadRef[] => [
-  buildKnativeServiceRef(target),
-  ...VERSION_ROLES.map((version) => getRevisionRef(target, version)),
-  ...(includePods
-    ? VERSION_ROLES.map((version) => buildRevisionPodListRef({ objects: new Map(), lists: new Map() }, target, version))
-    : []),
-];
+export const listKnativeReads = (target: Target, includePods: boolean): readonly ReadRef[] => {
+  const reads: ReadRef[] = [
+    buildKnativeServiceRef(target),
+    getRevisionRef(target, 'stable'),
+    getRevisionRef(target, 'canary'),
+  ];
+  if (includePods) reads.push(buildRevisionPodListRef(target, 'stable'), buildRevisionPodListRef(target, 'canary'));
+  return reads;
+};
 
 export const listRevisionPods = (cache: ObjectCache, target: Target, version: VersionRole): readonly KubeObject[] =>
-  [...getCachedList(cache, buildRevisionPodListRef(cache, target, version))].sort((a, b) =>
+  [...getCachedList(cache, buildRevisionPodListRef(target, version))].sort((a, b) =>
     (a.metadata.creationTimestamp ?? '') > (b.metadata.creationTimestamp ?? '') ? -1 : 1,
   );
 

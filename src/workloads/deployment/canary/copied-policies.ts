@@ -9,6 +9,7 @@ import { matchesLabelSelector } from '../read/selectors.ts';
 import { asStringMap, omitKeys, parseKubeLabelSelector } from '../read/shape.ts';
 import { type Coverage, computeVersionCoverage, type LabelsByVersion } from './coverage.ts';
 import { getDestinationRuleCoverage, type ServiceNamesByVersion } from './destination-rules.ts';
+import type { RulesInDirection } from './network-policies.ts';
 import {
   buildCanaryCiliumRules,
   findRulesMissingCanaryPeer,
@@ -77,9 +78,9 @@ const getAttachedPolicyCoverage = (policy: KubeObject, { namespace, pods, hosts 
       (labels) => matchesLabelSelector({ matchLabels, matchExpressions: [] }, labels),
       pods,
     );
+  if (hosts === null) return 'neither';
   const names = listPolicyTargetServices(policy, namespace);
-  if (hosts === null || !names.includes(hosts.stable))
-    return hosts !== null && names.includes(hosts.canary) ? 'canary' : 'neither';
+  if (!names.includes(hosts.stable)) return names.includes(hosts.canary) ? 'canary' : 'neither';
   return names.includes(hosts.canary) ? 'both' : 'stable';
 };
 
@@ -252,7 +253,7 @@ export const listCanaryOnlyNetworkPolicies = (
 export const listPoliciesMissingCanaryPeer = (
   policies: readonly KubeObject[],
   { namespace, pods }: CoverageTargets,
-): readonly { readonly policy: KubeObject; readonly missing: ReturnType<typeof findRulesMissingCanaryPeer> }[] =>
+): readonly { readonly policy: KubeObject; readonly missing: readonly RulesInDirection[] }[] =>
   policies
     .map((policy) => ({ policy, missing: findRulesMissingCanaryPeer(policy, policies, pods, namespace) }))
     .filter(({ missing }) => missing.length > 0);
@@ -271,8 +272,9 @@ export const computeCanaryMaxUnavailable = (spec: UnknownRecord, replicas: numbe
   const { minAvailable, maxUnavailable } = spec;
   if (typeof maxUnavailable === 'string') return maxUnavailable;
   const minAvailablePods = resolvePodCount(minAvailable, replicas);
-  const unavailablePods =
-    typeof maxUnavailable === 'number' ? maxUnavailable : minAvailablePods === null ? 0 : replicas - minAvailablePods;
+  let unavailablePods = 0;
+  if (typeof maxUnavailable === 'number') unavailablePods = maxUnavailable;
+  else if (minAvailablePods !== null) unavailablePods = replicas - minAvailablePods;
   if (unavailablePods <= 0 || replicas <= 0) return 0;
   return `${Math.min(100, Math.max(1, Math.floor((unavailablePods / replicas) * 100)))}%`;
 };

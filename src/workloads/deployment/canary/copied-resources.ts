@@ -84,7 +84,7 @@ export const planCreationOfCopies = (cache: ObjectCache, target: Target, guard: 
  */
 export const planRemovalOfCopies = (cache: ObjectCache, target: Target, guard: FencingGuard): PlannedRequests => {
   const removals = target.companions.map(({ ref }) => planObjectDeletion(cache, ref, guard, 'Background'));
-  const requests = removals.flatMap((removal) => (removal.ok ? removal.value : []));
+  const requests = removals.filter((removal) => removal.ok).flatMap(({ value }) => value);
   const failure = removals.find((removal) => !removal.ok);
   return failure === undefined || requests.length > 0 ? ok(requests) : failure;
 };

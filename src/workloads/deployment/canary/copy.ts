@@ -85,18 +85,15 @@ const buildCanaryPodTemplate = (stable: Deployment, target: Target): UnknownReco
   };
 };
 
-export const toLabelSelectorJson = (selector: LabelSelector): UnknownRecord => ({
-  matchLabels: selector.matchLabels,
-  ...(selector.matchExpressions.length === 0
-    ? {}
-    : {
-        matchExpressions: selector.matchExpressions.map(({ key, operator, values }) => ({
-          key,
-          operator,
-          ...(values.length === 0 ? {} : { values }),
-        })),
-      }),
-});
+export const toLabelSelectorJson = ({ matchLabels, matchExpressions }: LabelSelector): UnknownRecord => {
+  if (matchExpressions.length === 0) return { matchLabels };
+  const expressions = matchExpressions.map(({ key, operator, values }) => ({
+    key,
+    operator,
+    ...(values.length === 0 ? {} : { values }),
+  }));
+  return { matchLabels, matchExpressions: expressions };
+};
 
 /**
  * Builds a selector for the canary Deployment that matches no stable pod. `releasedStable` is stable with the new pod

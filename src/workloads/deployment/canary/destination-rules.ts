@@ -58,17 +58,16 @@ export const buildCanaryDestinationRuleSpec = (
   relabel: Labels,
 ): UnknownRecord => {
   const spec = asRecord(rule['spec']);
-  const subsets = asRecordArray(spec['subsets']).flatMap((subset) => {
+  const subsets: UnknownRecord[] = [];
+  for (const subset of asRecordArray(spec['subsets'])) {
     const labels = toCanarySubsetLabels(asStringMap(subset['labels']), pods, relabel);
-    if (!includesAllLabels(pods.canary, labels)) return [];
+    if (!includesAllLabels(pods.canary, labels)) continue;
     const sharedLabels = Object.entries(labels).filter(([key, value]) => pods.stable[key] === value);
-    return [
-      {
-        ...omitKeys(subset, new Set(['labels'])),
-        ...(sharedLabels.length === 0 ? {} : { labels: Object.fromEntries(sharedLabels) }),
-      },
-    ];
-  });
+    subsets.push({
+      ...omitKeys(subset, new Set(['labels'])),
+      ...(sharedLabels.length === 0 ? {} : { labels: Object.fromEntries(sharedLabels) }),
+    });
+  }
   return {
     ...omitKeys(spec, new Set(['subsets'])),
     host: replaceServiceInHost(getDestinationRuleHost(rule), services.canary),

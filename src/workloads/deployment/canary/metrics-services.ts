@@ -180,12 +180,15 @@ const buildMonitorCopy = ({ kind, object }: Monitor, service: KubeObject, namesp
   });
 };
 
-const listCopiedMonitors = (copies: readonly CopiedResource[]): readonly Monitor[] =>
-  copies.flatMap(({ ref, body }) => {
+const listCopiedMonitors = (copies: readonly CopiedResource[]): readonly Monitor[] => {
+  const monitors: Monitor[] = [];
+  for (const { ref, body } of copies) {
     const kind = findCopiedKind(ref);
-    const object = { ...ref, metadata: { name: ref.name }, spec: asRecord(body)['spec'] };
-    return kind === null ? [] : [{ kind, object }];
-  });
+    if (kind === null) continue;
+    monitors.push({ kind, object: { ...ref, metadata: { name: ref.name }, spec: asRecord(body)['spec'] } });
+  }
+  return monitors;
+};
 
 /**
  * Lists the monitors that need a copy. Returns none if a monitor already selects the copied Service, because a second
@@ -201,11 +204,10 @@ export const listMonitorsToCopy = (
   const copies = listCopiedMonitors(plannedCopies).filter((copy) =>
     monitors.some((monitor) => serializeEndpoints(monitor) === serializeEndpoints(copy)),
   );
-  return [...monitors, ...copies].some((monitor) =>
+  const isCopyAlreadySelected = [...monitors, ...copies].some((monitor) =>
     monitorSelectsService(monitor, namespace, buildLabelsForCopy(service)),
-  )
-    ? []
-    : monitors;
+  );
+  return isCopyAlreadySelected ? [] : monitors;
 };
 
 /**
@@ -240,8 +242,6 @@ export const buildMetricsServiceCopies = (
       ...monitorsToCopy.map((monitor) => buildMonitorCopy(monitor, metricsService.service, namespace)),
     );
   }
-  return copies.some(({ ref }) => isObjectNameTaken(cache, ref)) ||
-    !canCopiesFitInState([...target.companions, ...copies])
-    ? []
-    : copies;
+  if (copies.some(({ ref }) => isObjectNameTaken(cache, ref))) return [];
+  return canCopiesFitInState([...target.companions, ...copies]) ? copies : [];
 };

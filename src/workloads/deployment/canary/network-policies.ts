@@ -149,6 +149,12 @@ const policyCoversSamePods = (policy: KubeObject, other: KubeObject): boolean =>
   return selectsAllPods || toCanonicalJson(getPodSelector(policy)) === toCanonicalJson(getPodSelector(other));
 };
 
+/** Some of a NetworkPolicy's ingress rules, or some of its egress rules. */
+export interface RulesInDirection {
+  readonly direction: PolicyDirection;
+  readonly rules: readonly UnknownRecord[];
+}
+
 /**
  * Finds a NetworkPolicy's rules that allow stable's pods but not the canary's, grouped by direction. A rule is skipped
  * if another rule for the same pods and ports already allows the canary.
@@ -158,8 +164,9 @@ export const findRulesMissingCanaryPeer = (
   allPolicies: readonly KubeObject[],
   pods: LabelsByVersion,
   namespace: string,
-): readonly { readonly direction: PolicyDirection; readonly rules: readonly UnknownRecord[] }[] =>
-  getNetworkPolicyDirections(policy).flatMap((direction) => {
+): readonly RulesInDirection[] => {
+  const missingRules: RulesInDirection[] = [];
+  for (const direction of getNetworkPolicyDirections(policy)) {
     const rulesForSamePods = allPolicies
       .filter((other) => policyCoversSamePods(policy, other) && getNetworkPolicyDirections(other).includes(direction))
       .flatMap((other) => listNetworkPolicyRules(other, direction));
@@ -170,8 +177,10 @@ export const findRulesMissingCanaryPeer = (
           (other) => areRulePortsCovered(rule, other) && ruleAllowsPods(other, direction, pods.canary, namespace),
         ),
     );
-    return rules.length === 0 ? [] : [{ direction, rules }];
-  });
+    if (rules.length > 0) missingRules.push({ direction, rules });
+  }
+  return missingRules;
+};
 
 const toCanaryPeers = (peers: readonly UnknownRecord[], selector: UnknownRecord): readonly UnknownRecord[] =>
   peers.map((peer) => ({ ...peer, podSelector: selector }));
@@ -205,7 +214,7 @@ export const buildCanaryNetworkPolicySpec = (
  */
 export const buildPeerPolicySpec = (
   policy: KubeObject,
-  missing: ReturnType<typeof findRulesMissingCanaryPeer>,
+  missing: readonly RulesInDirection[],
   pods: LabelsByVersion,
   selector: UnknownRecord,
   namespace: string,

@@ -83,17 +83,20 @@ const buildEndpointSliceListRef = (target: Target): ListRef => {
  * Lists the objects that `plan`, `progress`, `observe` and `podsExpression` need. The basic set is six reads, or seven
  * with pods.
  */
-export const listWorkloadReads = (target: Target, includePods: boolean): readonly ReadRef[] => [
-  getDeploymentRef(target, 'stable'),
-  getDeploymentRef(target, 'canary'),
-  ...[target.service, target.canaryService].filter((name) => name !== null).map((name) => getServiceRef(target, name)),
-  ...(target.service === null ? [] : [buildEndpointSliceListRef(target)]),
-  buildReplicaSetListRef(target),
-  ...listCopiedAutoscalerReads(target),
-  ...listPreviewObjectRefs(target),
-  ...listAutoscalerReads(target),
-  ...(includePods || canPodNamesBeTruncated(target) ? [buildPodListRef(target)] : []),
-];
+export const listWorkloadReads = (target: Target, includePods: boolean): readonly ReadRef[] => {
+  const reads: ReadRef[] = [getDeploymentRef(target, 'stable'), getDeploymentRef(target, 'canary')];
+  if (target.service !== null) reads.push(getServiceRef(target, target.service));
+  if (target.canaryService !== null) reads.push(getServiceRef(target, target.canaryService));
+  if (target.service !== null) reads.push(buildEndpointSliceListRef(target));
+  reads.push(
+    buildReplicaSetListRef(target),
+    ...listCopiedAutoscalerReads(target),
+    ...listPreviewObjectRefs(target),
+    ...listAutoscalerReads(target),
+  );
+  if (includePods || canPodNamesBeTruncated(target)) reads.push(buildPodListRef(target));
+  return reads;
+};
 
 export const findVersionDeployment = (cache: ObjectCache, target: Target, version: VersionRole): Deployment | null => {
   const object = getCachedObject(cache, getDeploymentRef(target, version));
@@ -120,12 +123,13 @@ export const listVersionReplicaSets = (
   version: VersionRole,
 ): readonly KubeObject[] => {
   const deployment = findVersionDeployment(cache, target, version);
-  const replicaSets =
-    deployment === null ? [] : listOwnedReplicaSets(deployment, getCachedList(cache, buildReplicaSetListRef(target)));
-  if (deployment === null || version === 'stable' || target.pair === null) return replicaSets;
-  return hasReleasedVersion(deployment, target)
-    ? replicaSets.filter((replicaSet) => arePodTemplatesEqual(readReplicaSetTemplate(replicaSet), deployment.template))
-    : [];
+  if (deployment === null) return [];
+  const replicaSets = listOwnedReplicaSets(deployment, getCachedList(cache, buildReplicaSetListRef(target)));
+  if (version === 'stable' || target.pair === null) return replicaSets;
+  if (!hasReleasedVersion(deployment, target)) return [];
+  return replicaSets.filter((replicaSet) =>
+    arePodTemplatesEqual(readReplicaSetTemplate(replicaSet), deployment.template),
+  );
 };
 
 /** Lists every pod that was read, including the pods of other workloads. */
@@ -150,7 +154,7 @@ export const listVersionPods = (cache: ObjectCache, target: Target, version: Ver
 };
 
 const getCreationTimestamp = ({ metadata }: KubeObject): string => metadata.creationTimestamp ?? '';
-const compareStrings = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
+const compareStrings = (a: string, b: string): number => Number(a > b) - Number(a < b);
 
 /** Returns a ReplicaSet's revision number, or 0 if the annotation is missing. */
 export const getReplicaSetRevision = ({ metadata }: KubeObject): number =>

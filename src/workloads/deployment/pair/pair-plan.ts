@@ -49,11 +49,11 @@ const planCanaryImageUpdate = (
   if (container === undefined)
     return problem(`${formatObjectRef(ref)} no longer has a container "${releasedImage.container}".`);
   if (isSameImage(container.image, releasedImage.image)) return ok([]);
-  return container.image === findOriginalImage(pair, releasedImage.container)
-    ? ok(buildSetImageOperations(container, releasedImage.image))
-    : problem(
-        `The image of container "${releasedImage.container}" in ${formatObjectRef(ref)} was changed outside this rollout.`,
-      );
+  if (container.image !== findOriginalImage(pair, releasedImage.container))
+    return problem(
+      `The image of container "${releasedImage.container}" in ${formatObjectRef(ref)} was changed outside this rollout.`,
+    );
+  return ok(buildSetImageOperations(container, releasedImage.image));
 };
 
 /**
@@ -133,9 +133,8 @@ export const getCanaryRestoreProgress = (
     return createPendingProgress(`${formatObjectRef(ref)} to be scaled back to ${pair.replicas} replicas`);
   if (images === 'found' && listContainersToRestore(canary, target, pair).length > 0)
     return createPendingProgress(`${formatObjectRef(ref)} to be restored to its original image`);
-  return isDeploymentRolledOut(canary)
-    ? PROGRESS_DONE
-    : createPendingProgress(
-        `${formatObjectRef(ref)} to be restored: ${canary.status.ready} of ${pair.replicas} pods ready`,
-      );
+  if (isDeploymentRolledOut(canary)) return PROGRESS_DONE;
+  return createPendingProgress(
+    `${formatObjectRef(ref)} to be restored: ${canary.status.ready} of ${pair.replicas} pods ready`,
+  );
 };

@@ -77,10 +77,12 @@ const checkCanaryOwnership = (discovery: Discovery, canary: Deployment): readonl
     const message = `${where} is a temporary canary. The rollout that created it will delete it.`;
     findings.push(createFinding('pair-made-by-rollout', where, message, 'Remove `canary-deployment`.'));
   }
-  if (foreignTokens.length === 0) return findings;
-  const message = `${where} is locked by a rollout of another Deployment (${formatNameList(foreignTokens)}).`;
-  const advice = 'Wait for that rollout to end. If none is in progress, remove these labels.';
-  return [...findings, createFinding('pair-in-use', where, message, advice)];
+  if (foreignTokens.length > 0) {
+    const message = `${where} is locked by a rollout of another Deployment (${formatNameList(foreignTokens)}).`;
+    const advice = 'Wait for that rollout to end. If none is in progress, remove these labels.';
+    findings.push(createFinding('pair-in-use', where, message, advice));
+  }
+  return findings;
 };
 
 const checkExistingCanaryHealth = (discovery: Discovery, canary: Deployment): readonly Finding[] => {
@@ -172,21 +174,6 @@ const checkCanaryNotAlreadyReleased = (
   return [createFinding('pair-already-released', formatExistingCanaryName(discovery), message, advice)];
 };
 
-/** Checks the user-owned canary Deployment's owner, health, containers and pod template. */
-const checkExistingCanaryDeployment = (
-  discovery: Discovery,
-  stable: Deployment,
-  canary: Deployment,
-  version: ReleasedVersion,
-): readonly Finding[] => [
-  ...checkCanaryOwnership(discovery, canary),
-  ...checkExistingCanaryHealth(discovery, canary),
-  ...checkRollbackChangesOnlyImages(version, stable),
-  ...checkCanaryHasReleasedContainers(discovery, canary, version),
-  ...checkCanaryNotAlreadyReleased(discovery, canary, version),
-  ...checkCanaryTemplateMatchesStable(discovery, stable, canary, version),
-];
-
 const pickDifferingLabels = (labels: Labels, baseline: Labels): Labels =>
   Object.fromEntries(Object.entries(labels).filter(([key, value]) => baseline[key] !== value));
 
@@ -250,43 +237,36 @@ const checkServicesSelectingCanary = (
   );
   const sharedServices = matchingServices.filter((candidate) => serviceSelectsLabels(candidate, stable.labels));
   const canaryOnlyServices = matchingServices.filter((candidate) => !sharedServices.includes(candidate));
-  const directServiceFindings = canaryOnlyServices.map((candidate) =>
-    createFinding(
-      'pair-direct-service',
-      `Service ${namespace}/${candidate.metadata.name}`,
-      `Service ${namespace}/${candidate.metadata.name} selects only the pods of ${formatExistingCanaryName(discovery)}. Its clients get the new version from the start, regardless of the weight.`,
-    ),
-  );
-  if (unit === 'requests')
-    return [
-      ...directServiceFindings,
-      ...sharedServices.map((candidate) =>
-        createFinding(
-          'pair-service-shared',
-          `Service ${namespace}/${candidate.metadata.name}`,
-          `Service ${namespace}/${candidate.metadata.name} selects the pods of both ${stable.name} and ${canary.name}, so requests can reach the canary without going through the route.`,
-          "Set `route: replicas` to split by pod count, or change the Service to select only stable's pods.",
-          // `allow` cannot waive this finding for the route's own Service, because the weights would have no effect.
-          candidate === service ? {} : { allow: `Service/${candidate.metadata.name}` },
-        ),
-      ),
-    ];
-  if (service === null || sharedServices.includes(service)) return directServiceFindings;
+  const findings: Finding[] = [];
+  for (const canaryOnlyService of canaryOnlyServices) {
+    const where = `Service ${namespace}/${canaryOnlyService.metadata.name}`;
+    const message = `${where} selects only the pods of ${formatExistingCanaryName(discovery)}. Its clients get the new version from the start, regardless of the weight.`;
+    findings.push(createFinding('pair-direct-service', where, message));
+  }
+
+  if (unit === 'requests') {
+    for (const sharedService of sharedServices) {
+      const { name } = sharedService.metadata;
+      const where = `Service ${namespace}/${name}`;
+      const message = `${where} selects the pods of both ${stable.name} and ${canary.name}, so requests can reach the canary without going through the route.`;
+      const advice = "Set `route: replicas` to split by pod count, or change the Service to select only stable's pods.";
+      // `allow` cannot waive this finding for the route's own Service, because the weights would have no effect.
+      const options = sharedService === service ? {} : { allow: `Service/${name}` };
+      findings.push(createFinding('pair-service-shared', where, message, advice, options));
+    }
+    return findings;
+  }
+
+  if (service === null || sharedServices.includes(service)) return findings;
   const sharedServicesText =
     sharedServices.length === 0
       ? 'No Service in the namespace selects both.'
       : `These Services select both: ${formatServiceNames(sharedServices)}.`;
   const where = `Service ${namespace}/${service.metadata.name}`;
   const message = `${where} does not select the pods of ${formatExistingCanaryName(discovery)}, so they would get no traffic with \`route: replicas\`.`;
-  return [
-    ...directServiceFindings,
-    createFinding(
-      'pair-service-mismatch',
-      where,
-      message,
-      `${sharedServicesText} Set \`service\` to a Service that does, or split traffic with a route.`,
-    ),
-  ];
+  const advice = `${sharedServicesText} Set \`service\` to a Service that does, or split traffic with a route.`;
+  findings.push(createFinding('pair-service-mismatch', where, message, advice));
+  return findings;
 };
 
 /** Reports a pod that the canary Service would select although the canary Deployment does not own it. */
@@ -371,7 +351,12 @@ export const adoptExistingCanaryDeployment = (
   if (canary === undefined) return { adopted: null, findings: [buildCanaryMissingFinding(discovery, name)] };
   if (version === null) return { adopted: null, findings: [] };
   const findings = [
-    ...checkExistingCanaryDeployment(discovery, stable, canary, version),
+    ...checkCanaryOwnership(discovery, canary),
+    ...checkExistingCanaryHealth(discovery, canary),
+    ...checkRollbackChangesOnlyImages(version, stable),
+    ...checkCanaryHasReleasedContainers(discovery, canary, version),
+    ...checkCanaryNotAlreadyReleased(discovery, canary, version),
+    ...checkCanaryTemplateMatchesStable(discovery, stable, canary, version),
     ...checkCanaryHasDistinctLabels(discovery, stable, canary),
     ...checkServicesSelectingCanary(discovery, stable, canary, service),
     ...checkExistingCanarySelectorOverlap(discovery, canary, findCanaryOnlyLabels(stable, canary)),

@@ -82,44 +82,37 @@ export const checkPreviewPodConflicts = (
 ): readonly Finding[] => {
   const { request } = discovery;
   const labels = buildCanaryPodLabels(releasedStable.labels, preview.relabel);
-  const nameConflicts = [
-    ...discovery.deployments
-      .filter(({ name }) => name === preview.deployment)
-      .map(({ object }) => [DEPLOYMENT, object] as const),
+  const findings: Finding[] = [];
+  const reportNameTaken = (kind: string, object: KubeObject): void => {
+    if (isCreatedByThisRollout(object, request)) return;
+    const { name } = object.metadata;
+    const where = `${kind} ${request.namespace}/${name}`;
+    const deleteCommand = `kubectl -n ${request.namespace} delete ${kind.toLowerCase()} ${name}`;
+    const message = `${where} already exists, and \`preview\` needs that name.`;
+    const advice = `Rename it, or delete it with \`${deleteCommand}\` if it is unused.`;
+    findings.push(createFinding('preview-name-taken', where, message, advice));
+  };
+  for (const { name, object } of discovery.deployments) {
+    if (name === preview.deployment) reportNameTaken(DEPLOYMENT.kind, object);
+  }
+  for (const service of discovery.services) {
+    if (service.metadata.name === preview.service) reportNameTaken(SERVICE.kind, service);
+  }
+
+  const [selectingObject] = [
     ...discovery.services
-      .filter(({ metadata }) => metadata.name === preview.service)
-      .map((service) => [SERVICE, service] as const),
-  ].filter(([, object]) => !isCreatedByThisRollout(object, request));
-  const selectingObjects = [
-    ...discovery.services
-      .filter((service) => serviceSelectsLabels(service, labels))
+      .filter((service) => service.metadata.name !== preview.service && serviceSelectsLabels(service, labels))
       .map(({ metadata }) => `Service ${metadata.name}`),
     ...discovery.deployments
-      .filter(({ selector }) => matchesLabelSelector(selector, labels))
+      .filter(({ name, selector }) => name !== preview.deployment && matchesLabelSelector(selector, labels))
       .map(({ name }) => `Deployment ${name}`),
-  ].filter(
-    (objectName) => objectName !== `Service ${preview.service}` && objectName !== `Deployment ${preview.deployment}`,
-  );
-  return [
-    ...nameConflicts.map(([{ kind }, object]) => {
-      const { name } = object.metadata;
-      const where = `${kind} ${request.namespace}/${name}`;
-      const deleteCommand = `kubectl -n ${request.namespace} delete ${kind.toLowerCase()} ${name}`;
-      const message = `${where} already exists, and \`preview\` needs that name.`;
-      const advice = `Rename it, or delete it with \`${deleteCommand}\` if it is unused.`;
-      return createFinding('preview-name-taken', where, message, advice);
-    }),
-    ...selectingObjects
-      .slice(0, 1)
-      .map((objectName) =>
-        createFinding(
-          'preview-pod-selected',
-          objectName,
-          `${objectName} would select the \`preview\` pod, which must only receive preview requests.`,
-          'Change its selector to match a label value of its own pods, or remove `preview`.',
-        ),
-      ),
   ];
+  if (selectingObject !== undefined) {
+    const message = `${selectingObject} would select the \`preview\` pod, which must only receive preview requests.`;
+    const advice = 'Change its selector to match a label value of its own pods, or remove `preview`.';
+    findings.push(createFinding('preview-pod-selected', selectingObject, message, advice));
+  }
+  return findings;
 };
 
 /** Plans the creation of the preview's single-pod Deployment and its Service. */
@@ -133,10 +126,8 @@ export const planPreviewCreation = (cache: ObjectCache, target: Target, guard: F
   if (foreignRef !== undefined) return buildNotLockedError(foreignRef);
   const stable = findVersionDeployment(cache, target, 'stable');
   const service = getCachedObject(cache, getServiceRef(target, target.service));
-  if (stable === null || service === null)
-    return problem(
-      `${stable === null ? `Deployment ${target.deployment}` : `Service ${target.service}`} does not exist.`,
-    );
+  if (stable === null) return problem(`Deployment ${target.deployment} does not exist.`);
+  if (service === null) return problem(`Service ${target.service} does not exist.`);
   const previewTarget = withPreviewAsCanary(target, preview);
   const selector = buildCanaryServiceSelector(service, preview.relabel);
   const requests = [

@@ -49,7 +49,10 @@ const MAX_EXACT_SEARCH_DEPTH = 4;
 const listChangeableLabelKeys = (constraints: LabelConstraints): readonly string[] => {
   const requiredKeys = new Set(constraints.keep.flatMap(listSelectorKeys));
   // `app.kubernetes.io/instance` is changed last, because people and dashboards use it to find a pod's release.
-  const rankKey = (key: string): number => (key === INSTANCE_LABEL ? 2 : constraints.prefer.includes(key) ? 0 : 1);
+  const rankKey = (key: string): number => {
+    if (key === INSTANCE_LABEL) return 2;
+    return constraints.prefer.includes(key) ? 0 : 1;
+  };
   return Object.keys(constraints.labels)
     .filter((key) => !requiredKeys.has(key))
     .sort((a, b) => rankKey(a) - rankKey(b) || (a < b ? -1 : 1));
@@ -98,16 +101,17 @@ const searchLabelChangesGreedily = (
   const remaining = listStillMatchingSelectors(constraints, changes);
   const [firstMatch] = remaining;
   if (firstMatch === undefined) return { kind: 'found', relabel: changes };
-  const choices = listLabelChangesAvoidingSelector(firstMatch.selector, constraints, keys, changes);
-  const best = choices
-    .map((next) => ({ next, left: listStillMatchingSelectors(constraints, next).length }))
-    .reduce<{ next: Labels; left: number } | null>(
-      (bestSoFar, candidate) => (bestSoFar === null || candidate.left < bestSoFar.left ? candidate : bestSoFar),
-      null,
-    );
-  return best === null
-    ? { kind: 'impossible', what: firstMatch.what }
-    : searchLabelChangesGreedily(constraints, keys, best.next);
+  let bestChanges: Labels | null = null;
+  let fewestMatches = Number.POSITIVE_INFINITY;
+  for (const candidate of listLabelChangesAvoidingSelector(firstMatch.selector, constraints, keys, changes)) {
+    const matchCount = listStillMatchingSelectors(constraints, candidate).length;
+    if (matchCount < fewestMatches) {
+      bestChanges = candidate;
+      fewestMatches = matchCount;
+    }
+  }
+  if (bestChanges === null) return { kind: 'impossible', what: firstMatch.what };
+  return searchLabelChangesGreedily(constraints, keys, bestChanges);
 };
 
 /**

@@ -19,9 +19,10 @@ const describeLastTermination = (status: ContainerStatus): string => {
   const exitCode = asCount(terminated?.exitCode);
   const restarts = asCount(status.restartCount) ?? 0;
   const exitReason = formatReasonAndMessage(terminated);
-  const exitParts =
-    exitCode === null ? [] : [`last exit code ${exitCode}${exitReason === '' ? '' : ` (${exitReason})`}`];
-  return [...exitParts, ...(restarts === 0 ? [] : [`${restarts} restart${restarts === 1 ? '' : 's'}`])].join(', ');
+  const parts: string[] = [];
+  if (exitCode !== null) parts.push(`last exit code ${exitCode}${exitReason === '' ? '' : ` (${exitReason})`}`);
+  if (restarts !== 0) parts.push(`${restarts} restart${restarts === 1 ? '' : 's'}`);
+  return parts.join(', ');
 };
 
 const findContainerProblem = (status: ContainerStatus): PodProblem | null => {
@@ -47,35 +48,34 @@ const findContainerProblem = (status: ContainerStatus): PodProblem | null => {
   return { rank: lastTermination === '' ? 2 : 4, text: `container ${name}: running, not ready${suffix}` };
 };
 
+/** Returns the first of the problems with the highest rank, or null if there are no problems. */
+const findHighestRankedProblem = (problems: readonly PodProblem[]): PodProblem | null => {
+  let worst: PodProblem | null = null;
+  for (const problem of problems) {
+    if (worst === null || problem.rank > worst.rank) worst = problem;
+  }
+  return worst;
+};
+
 const diagnoseUnreadyPod = (pod: KubeObject): PodProblem => {
   const { status } = asBuiltInKind('Pod', pod);
   const scheduledCondition = findStatusCondition(status, 'PodScheduled');
-  const containerProblems = listContainerStatuses(pod)
+  const problems = listContainerStatuses(pod)
     .map(findContainerProblem)
     .filter((problem) => problem !== null);
-  const conditionProblems = [
-    scheduledCondition?.['status'] === 'False' ? { rank: 4, text: formatReasonAndMessage(scheduledCondition) } : null,
-    // The phase is `Failed` if the pod was evicted, or if its node rejected it.
-    status?.phase === 'Failed' ? { rank: 4, text: formatReasonAndMessage(status) || 'Failed' } : null,
-    { rank: 1.5, text: formatReasonAndMessage(findStatusCondition(status, 'Ready')) },
-  ].filter((problem) => problem !== null);
-  const worst = [...containerProblems, ...conditionProblems]
-    .filter(({ text }) => text !== '')
-    .reduce<PodProblem>((worstSoFar, problem) => (problem.rank > worstSoFar.rank ? problem : worstSoFar), {
-      rank: 0,
-      text: 'not ready',
-    });
+  if (scheduledCondition?.['status'] === 'False')
+    problems.push({ rank: 4, text: formatReasonAndMessage(scheduledCondition) });
+  // The phase is `Failed` if the pod was evicted, or if its node rejected it.
+  if (status?.phase === 'Failed') problems.push({ rank: 4, text: formatReasonAndMessage(status) || 'Failed' });
+  problems.push({ rank: 1.5, text: formatReasonAndMessage(findStatusCondition(status, 'Ready')) });
+  const worst = findHighestRankedProblem(problems.filter(({ text }) => text !== '')) ?? { rank: 0, text: 'not ready' };
   return { rank: worst.rank, text: `pod ${pod.metadata.name}: ${worst.text}` };
 };
 
-const findWorstPodProblem = (pods: readonly KubeObject[]): PodProblem | null =>
-  pods
-    .filter((pod) => pod.metadata.deletionTimestamp === undefined && !isReadyConditionTrue(pod))
-    .map(diagnoseUnreadyPod)
-    .reduce<PodProblem | null>(
-      (worstSoFar, problem) => (worstSoFar === null || problem.rank > worstSoFar.rank ? problem : worstSoFar),
-      null,
-    );
+const findWorstPodProblem = (pods: readonly KubeObject[]): PodProblem | null => {
+  const unreadyPods = pods.filter((pod) => pod.metadata.deletionTimestamp === undefined && !isReadyConditionTrue(pod));
+  return findHighestRankedProblem(unreadyPods.map(diagnoseUnreadyPod));
+};
 
 /**
  * Describes why the worst of these pods is not ready: its waiting reason and message, last exit code, restarts or

@@ -13,13 +13,14 @@ export interface PodResources {
 
 type RequestsOrLimits = keyof PodResources;
 
-const parseResourceAmounts = (value: unknown): ResourceAmounts =>
-  new Map(
-    Object.entries(asRecord(value)).flatMap(([name, quantity]) => {
-      const amount = parseResourceQuantity(quantity);
-      return amount === null ? [] : [[name, amount] as const];
-    }),
-  );
+const parseResourceAmounts = (value: unknown): ResourceAmounts => {
+  const amounts = new Map<string, number>();
+  for (const [name, quantity] of Object.entries(asRecord(value))) {
+    const amount = parseResourceQuantity(quantity);
+    if (amount !== null) amounts.set(name, amount);
+  }
+  return amounts;
+};
 
 /** Combines two sets of amounts, resource by resource. A resource that is missing from one set counts as 0 there. */
 const combineResourceAmounts = (
@@ -61,11 +62,12 @@ export const computePodResources = (podSpec: Partial<PodSpec>): PodResources => 
 });
 
 const computePodRequestsOrLimits = (podSpec: Partial<PodSpec>, part: RequestsOrLimits): ResourceAmounts => {
-  const appContainers = listObjectItems(podSpec.containers).reduce(
-    (sum, container) => addResourceAmounts(sum, readRequestsOrLimits(container, part)),
-    NO_RESOURCES,
-  );
-  let [sidecars, initPeak] = [NO_RESOURCES, NO_RESOURCES];
+  let appContainers = NO_RESOURCES;
+  for (const container of listObjectItems(podSpec.containers)) {
+    appContainers = addResourceAmounts(appContainers, readRequestsOrLimits(container, part));
+  }
+  let sidecars = NO_RESOURCES;
+  let initPeak = NO_RESOURCES;
   for (const container of listObjectItems(podSpec.initContainers)) {
     const withSidecars = addResourceAmounts(sidecars, readRequestsOrLimits(container, part));
     initPeak = maxResourceAmounts(initPeak, withSidecars);

@@ -29,13 +29,14 @@ export const listRemovedTargetPorts = (
   service: KubeObject,
   currentPodSpec: UnknownRecord,
   newPodSpec: UnknownRecord,
-): readonly string[] =>
-  getServicePorts(service).flatMap(({ port, targetPort = port, protocol }) =>
-    declaresContainerPort(currentPodSpec, targetPort, protocol) &&
-    !declaresContainerPort(newPodSpec, targetPort, protocol)
-      ? [String(targetPort)]
-      : [],
-  );
+): readonly string[] => {
+  const removedPorts: string[] = [];
+  for (const { port, targetPort = port, protocol } of getServicePorts(service)) {
+    const wasDeclared = declaresContainerPort(currentPodSpec, targetPort, protocol);
+    if (wasDeclared && !declaresContainerPort(newPodSpec, targetPort, protocol)) removedPorts.push(String(targetPort));
+  }
+  return removedPorts;
+};
 
 const METRICS_PORT_NAME = /(?:^|-)metrics(?:-|$)/;
 

@@ -41,6 +41,27 @@ const buildStableImageLookupCommand = (
   return `"$(kubectl -n ${namespace} get deployment/${name} -o jsonpath='{.spec.template.spec.${list}[?(@.name=="${container}")].image}')"`;
 };
 
+/** Lists the `container=image` arguments of the `kubectl set image` command that gives a worker stable's new images. */
+const listWorkerImageArguments = (
+  namespace: string,
+  stable: Deployment,
+  worker: Deployment,
+  images: readonly ContainerImage[],
+): readonly string[] => {
+  const imageArguments = new Set<string>();
+  for (const { container, image } of images) {
+    const stableImage = stable.containers.find(({ name }) => name === container)?.image;
+    // A worker may use stable's tag without the digest that stable is pinned to.
+    const stableImageNames = [stableImage, withoutImageDigest(stableImage ?? '')];
+    for (const workerContainer of worker.containers) {
+      const runsStableImage = stableImageNames.some((name) => isSameImage(workerContainer.image, name));
+      if (!runsStableImage || isSameImage(workerContainer.image, image)) continue;
+      imageArguments.add(`${workerContainer.name}=${buildStableImageLookupCommand(namespace, stable, container)}`);
+    }
+  }
+  return [...imageArguments];
+};
+
 /** If more workers than this are left behind, they share one warning, because a report has room for only a few. */
 const MAX_SEPARATE_WORKER_WARNINGS = 3;
 const MAX_LISTED_COMMANDS = 10;
@@ -55,29 +76,16 @@ const checkWorkersLeftBehind = (
   images: readonly ContainerImage[],
 ): readonly Finding[] => {
   const { namespace } = discovery.request;
-  const staleWorkers = discovery.deployments
-    .filter(
-      (worker) =>
-        ![stable.name, discovery.canaryDeployment].includes(worker.name) &&
-        worker.replicas > 0 &&
-        isWorkerDeployment(discovery, worker),
-    )
-    .flatMap((worker) => {
-      const assignments = images.flatMap(({ container, image }) => {
-        const stableImage = stable.containers.find(({ name }) => name === container)?.image;
-        // A worker may use stable's tag without the digest that stable is pinned to.
-        const runsStableImage = (workerContainer: ContainerEntry): boolean =>
-          [stableImage, withoutImageDigest(stableImage ?? '')].some((name) => isSameImage(workerContainer.image, name));
-        const staleContainers = worker.containers.filter(
-          (workerContainer) => runsStableImage(workerContainer) && !isSameImage(workerContainer.image, image),
-        );
-        return staleContainers.map(
-          ({ name }) => `${name}=${buildStableImageLookupCommand(namespace, stable, container)}`,
-        );
-      });
-      const command = `kubectl -n ${namespace} set image deployment/${worker.name} ${[...new Set(assignments)].join(' ')}`;
-      return assignments.length === 0 ? [] : [{ name: worker.name, command }];
-    });
+  const staleWorkers: { name: string; command: string }[] = [];
+  for (const worker of discovery.deployments) {
+    if (worker.name === stable.name || worker.name === discovery.canaryDeployment) continue;
+    if (worker.replicas === 0 || !isWorkerDeployment(discovery, worker)) continue;
+    const imageArguments = listWorkerImageArguments(namespace, stable, worker, images);
+    if (imageArguments.length === 0) continue;
+    const command = `kubectl -n ${namespace} set image deployment/${worker.name} ${imageArguments.join(' ')}`;
+    staleWorkers.push({ name: worker.name, command });
+  }
+
   const adviceIntro = "After promotion, copy stable's image:";
   if (staleWorkers.length <= MAX_SEPARATE_WORKER_WARNINGS)
     return staleWorkers.map(({ name, command }) =>
@@ -89,10 +97,10 @@ const checkWorkersLeftBehind = (
       ),
     );
   const commands = staleWorkers.slice(0, MAX_LISTED_COMMANDS).map(({ command }) => command);
-  const overflowLines =
-    staleWorkers.length > MAX_LISTED_COMMANDS ? [`# and ${staleWorkers.length - MAX_LISTED_COMMANDS} more`] : [];
+  if (staleWorkers.length > MAX_LISTED_COMMANDS)
+    commands.push(`# and ${staleWorkers.length - MAX_LISTED_COMMANDS} more`);
   const message = `${staleWorkers.length} Deployments in ${namespace} run the same image as stable, but are not updated by this release: ${formatNameList(staleWorkers.map(({ name }) => name))}.`;
-  const advice = [adviceIntro, ...commands, ...overflowLines].join('\n');
+  const advice = [adviceIntro, ...commands].join('\n');
   return [createFinding('image-worker-left-behind', 'image', message, advice)];
 };
 
@@ -111,31 +119,33 @@ const checkMutableImageTags = (images: readonly ContainerImage[]): readonly Find
  * Builds are often pushed under both a unique tag and `latest`, so stable's mutable tag may already point to the new
  * build.
  */
-const checkStableMutableTag = (stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] =>
-  images.flatMap(({ container, image }) => {
+const checkStableMutableTag = (stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] => {
+  const findings: Finding[] = [];
+  for (const { container, image } of images) {
     const stableImage = stable.containers.find(({ name }) => name === container)?.image ?? '';
-    if (
-      !hasMovingTag(stableImage) ||
-      hasMovingTag(image) ||
-      getImageRepository(stableImage) !== getImageRepository(image)
-    )
-      return [];
+    if (!hasMovingTag(stableImage) || hasMovingTag(image)) continue;
+    if (getImageRepository(stableImage) !== getImageRepository(image)) continue;
     const message = `Stable runs ${stableImage}. If that tag points to the new build too, stable's new pods run it without analysis, also after a rollback.`;
-    return [createFinding('image-stable-mutable-tag', 'image', message, 'Pin stable to the digest it runs.')];
-  });
+    findings.push(createFinding('image-stable-mutable-tag', 'image', message, 'Pin stable to the digest it runs.'));
+  }
+  return findings;
+};
 
 /** Detects a local build name without a registry, which the cluster would pull from Docker Hub. */
-const checkImagesWithoutRegistry = (stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] =>
-  images.flatMap(({ container, image }) => {
+const checkImagesWithoutRegistry = (stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] => {
+  const findings: Finding[] = [];
+  for (const { container, image } of images) {
     const stableImage = stable.containers.find(({ name }) => name === container)?.image;
     const name = image.replace(/[:@].*/, '');
-    if (stableImage === undefined || !getImageRepository(image).startsWith('docker.io/')) return [];
+    if (stableImage === undefined || !getImageRepository(image).startsWith('docker.io/')) continue;
     const runningRepository = getImageRepository(stableImage);
-    if (runningRepository === getImageRepository(image) || !runningRepository.endsWith(`/${name}`)) return [];
+    if (runningRepository === getImageRepository(image) || !runningRepository.endsWith(`/${name}`)) continue;
     const message = `${image} has no registry, so it is pulled from Docker Hub as ${getImageRepository(image)}. Container "${container}" currently runs ${stableImage}.`;
     const advice = `If this is the local build name, use ${runningRepository} instead of ${name}.`;
-    return [createFinding('image-without-registry', 'image', message, advice)];
-  });
+    findings.push(createFinding('image-without-registry', 'image', message, advice));
+  }
+  return findings;
+};
 
 /**
  * Warns about likely mistakes in the released images: containers or workers left behind, a missing registry, or mutable

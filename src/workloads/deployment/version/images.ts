@@ -5,6 +5,8 @@ import { getImageRepository, hasMovingTag, isSameImage } from '../../../kube/obj
 import type { ContainerImage } from '../../../model/plan.ts';
 import type { ImageChange } from '../../../model/spec.ts';
 import { findClosestName } from '../../../util/name-suggestions.ts';
+import type { Result } from '../../../util/units.ts';
+import { ok, problem } from '../../../util/units.ts';
 import type { ContainerEntry, Deployment } from '../read/shape.ts';
 
 export interface ImageChoice {
@@ -18,19 +20,19 @@ const formatContainerNames = (containers: readonly ContainerEntry[]): string =>
 /** A workload that has containers. `title` is its kind as messages show it, and defaults to Deployment. */
 type ContainerOwner = Pick<Deployment, 'name' | 'containers'> & { readonly title?: string };
 
-const assignImageToContainer = (deployment: ContainerOwner, change: ImageChange): ContainerImage | Finding => {
+const assignImageToContainer = (deployment: ContainerOwner, change: ImageChange): Result<ContainerImage, Finding> => {
   const appContainers = deployment.containers.filter(({ list }) => list === 'containers');
   const containerList = formatContainerNames(deployment.containers);
   if (change.container !== null) {
     const container = deployment.containers.find(({ name }) => name === change.container);
-    if (container !== undefined) return { container: container.name, image: change.image };
+    if (container !== undefined) return ok({ container: container.name, image: change.image });
     const closestName = findClosestName(
       change.container,
       deployment.containers.map(({ name }) => name),
     );
     const message = `${deployment.title ?? 'Deployment'} ${deployment.name} has no container "${change.container}". Its containers: ${containerList}.`;
     const advice = closestName === null ? null : `Did you mean "${closestName}=${change.image}"?`;
-    return createFinding('image-container-missing', 'image', message, advice);
+    return problem(createFinding('image-container-missing', 'image', message, advice));
   }
   // If the pod also has an agent or a proxy, the app is the container that already runs this image repository.
   const sameRepository = appContainers.filter(
@@ -38,14 +40,14 @@ const assignImageToContainer = (deployment: ContainerOwner, change: ImageChange)
   );
   const [firstCandidate, ...others] = sameRepository.length === 1 ? sameRepository : appContainers;
   if (firstCandidate !== undefined && others.length === 0)
-    return { container: firstCandidate.name, image: change.image };
+    return ok({ container: firstCandidate.name, image: change.image });
   const formatAssignment = ({ name }: ContainerEntry): string => `${name}=${change.image}`;
   const message = `${deployment.title ?? 'Deployment'} ${deployment.name} has ${appContainers.length} containers (${containerList}), so \`image\` must specify the container.`;
   const advice =
     sameRepository.length > 1
       ? `To update all containers that use this repository, set:\nimage: |\n${sameRepository.map((container) => `  ${formatAssignment(container)}`).join('\n')}`
       : appContainers.map(formatAssignment).join(' or ');
-  return createFinding('image-container-ambiguous', 'image', message, advice);
+  return problem(createFinding('image-container-ambiguous', 'image', message, advice));
 };
 
 const getImageBaseName = (image: string): string => getImageRepository(image).split('/').at(-1) ?? '';
@@ -57,53 +59,50 @@ const getImageBaseName = (image: string): string => getImageRepository(image).sp
 const filterImagesByRepository = (
   deployment: ContainerOwner,
   changes: readonly ImageChange[],
-): readonly (ImageChange | Finding)[] => {
-  if (changes.length < 2 || changes.some(({ container }) => container !== null)) return changes;
+): { readonly matchingChanges: readonly ImageChange[]; readonly unknownChanges: readonly ImageChange[] } => {
+  if (changes.length < 2 || changes.some(({ container }) => container !== null))
+    return { matchingChanges: changes, unknownChanges: [] };
   const isRepositoryInUse = ({ image }: ImageChange): boolean =>
     deployment.containers.some((container) => getImageRepository(container.image) === getImageRepository(image));
   const matchingChanges = changes.filter(isRepositoryInUse);
   const isCopyInOtherRegistry = ({ image }: ImageChange): boolean =>
     matchingChanges.some((change) => getImageBaseName(change.image) === getImageBaseName(image));
   const unknownChanges = changes.filter((change) => !isRepositoryInUse(change) && !isCopyInOtherRegistry(change));
-  return [
-    ...matchingChanges,
-    ...unknownChanges.map(({ image }) =>
-      createFinding(
-        'image-repository-unknown',
-        'image',
-        `No container of ${deployment.title ?? 'Deployment'} ${deployment.name} uses the repository of ${image}. Its containers: ${deployment.containers.map((container) => `${container.name} (${container.image})`).join(', ')}.`,
-        'If the image is in several registries, use the one that the cluster pulls from. Otherwise, specify the container as `container=image`.',
-      ),
-    ),
-  ];
+  return { matchingChanges, unknownChanges };
 };
+
+const buildUnknownRepositoryFinding = (deployment: ContainerOwner, image: string): Finding =>
+  createFinding(
+    'image-repository-unknown',
+    'image',
+    `No container of ${deployment.title ?? 'Deployment'} ${deployment.name} uses the repository of ${image}. Its containers: ${deployment.containers.map((container) => `${container.name} (${container.image})`).join(', ')}.`,
+    'If the image is in several registries, use the one that the cluster pulls from. Otherwise, specify the container as `container=image`.',
+  );
 
 /**
  * Decides which container gets which image. An image without a container name goes to the only container, or to the
  * only one that runs its repository. Init containers must be named.
  */
 export const assignImagesToContainers = (deployment: ContainerOwner, changes: readonly ImageChange[]): ImageChoice => {
-  const choices = filterImagesByRepository(deployment, changes).map((entry) =>
-    'severity' in entry ? entry : assignImageToContainer(deployment, entry),
-  );
-  const images = choices.filter((choice): choice is ContainerImage => 'image' in choice);
-  const duplicates = images.filter(
-    ({ container }, index) => images.findIndex((candidate) => candidate.container === container) < index,
-  );
-  return {
-    images,
-    findings: [
-      ...choices.filter((choice): choice is Finding => 'severity' in choice),
-      ...duplicates.map(({ container }) =>
-        createFinding(
-          'image-container-repeated',
-          'image',
-          `Two images are specified for container "${container}".`,
-          'Remove one of them.',
-        ),
-      ),
-    ],
-  };
+  const { matchingChanges, unknownChanges } = filterImagesByRepository(deployment, changes);
+  const images: ContainerImage[] = [];
+  const findings: Finding[] = [];
+  for (const change of matchingChanges) {
+    const assignment = assignImageToContainer(deployment, change);
+    if (assignment.ok) images.push(assignment.value);
+    else findings.push(assignment.problem);
+  }
+  for (const { image } of unknownChanges) findings.push(buildUnknownRepositoryFinding(deployment, image));
+
+  const assignedContainers = new Set<string>();
+  for (const { container } of images) {
+    if (assignedContainers.has(container)) {
+      const message = `Two images are specified for container "${container}".`;
+      findings.push(createFinding('image-container-repeated', 'image', message, 'Remove one of them.'));
+    }
+    assignedContainers.add(container);
+  }
+  return { images, findings };
 };
 
 /** Among containers that share an image repository, finds the container most likely to run the released build. */
@@ -111,20 +110,12 @@ const findReleasedContainer = (
   sameRepository: readonly ContainerEntry[],
   isChanged: (container: ContainerEntry) => boolean,
 ): ContainerEntry | undefined => {
-  const immutableContainers = sameRepository.filter(({ image }) => !hasMovingTag(image));
-  const [changedContainers, appContainers] = [
-    sameRepository.filter(isChanged),
-    sameRepository.filter(({ list }) => list === 'containers'),
-  ];
-  const changedAppContainers = appContainers.filter(isChanged);
+  const changedContainers = sameRepository.filter(isChanged);
   if (changedContainers.length === 0) return undefined;
-  return (
-    [changedAppContainers, changedContainers, appContainers]
-      .map((group) => group.find((container) => immutableContainers.includes(container)))
-      .find(Boolean) ??
-    changedAppContainers[0] ??
-    changedContainers[0]
-  );
+  const appContainers = sameRepository.filter(({ list }) => list === 'containers');
+  const changedAppContainers = appContainers.filter(isChanged);
+  const candidates = [...changedAppContainers, ...changedContainers, ...appContainers];
+  return candidates.find(({ image }) => !hasMovingTag(image)) ?? candidates[0];
 };
 
 /**
@@ -147,18 +138,18 @@ export const checkContainersLeftBehind = (
       ? `${name} gets ${container.image} from the manifest`
       : `${name} keeps ${container.image}`;
   };
-  return [...Map.groupBy(newContainers, ({ image }) => getImageRepository(image)).values()].flatMap(
-    (sameRepository) => {
-      const released = findReleasedContainer(sameRepository, isChanged);
-      if (released === undefined) return [];
-      const staleContainers = sameRepository.filter(
-        (container) => !isSameImage(container.image, released.image) && !isToolImage(container, released),
-      );
-      if (staleContainers.length === 0) return [];
-      const lines = [released, ...staleContainers].map(({ name }) => `  ${name}=IMAGE`);
-      const message = `In Deployment ${stable.name}, the ${staleContainers.map(describeContainerImage).join(', the ')}, while "${released.name}" gets a different image from the same repository.`;
-      const advice = `To release them together, list each container in the workflow:\nimage: |\n${lines.join('\n')}`;
-      return createFinding('image-container-left-behind', 'image', message, advice);
-    },
-  );
+  const findings: Finding[] = [];
+  for (const sameRepository of Map.groupBy(newContainers, ({ image }) => getImageRepository(image)).values()) {
+    const released = findReleasedContainer(sameRepository, isChanged);
+    if (released === undefined) continue;
+    const staleContainers = sameRepository.filter(
+      (container) => !isSameImage(container.image, released.image) && !isToolImage(container, released),
+    );
+    if (staleContainers.length === 0) continue;
+    const lines = [released, ...staleContainers].map(({ name }) => `  ${name}=IMAGE`);
+    const message = `In Deployment ${stable.name}, the ${staleContainers.map(describeContainerImage).join(', the ')}, while "${released.name}" gets a different image from the same repository.`;
+    const advice = `To release them together, list each container in the workflow:\nimage: |\n${lines.join('\n')}`;
+    findings.push(createFinding('image-container-left-behind', 'image', message, advice));
+  }
+  return findings;
 };

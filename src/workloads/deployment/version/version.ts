@@ -86,25 +86,17 @@ const checkNewLabelsMatchSelectors = (
   stable: Deployment,
   next: Deployment,
 ): readonly Finding[] => {
-  const lostServices = discovery.services.filter(
-    (service) => serviceSelectsLabels(service, stable.labels) && !serviceSelectsLabels(service, next.labels),
-  );
-  return [
-    ...(matchesLabelSelector(stable.selector, next.labels)
-      ? []
-      : [
-          buildLabelsChangedFinding(
-            discovery,
-            `${formatStableDeploymentName(discovery)} does not select the pods of ${describeTemplateSource(discovery)}.`,
-          ),
-        ]),
-    ...lostServices.map((service) =>
-      buildLabelsChangedFinding(
-        discovery,
-        `Service ${service.metadata.name} selects the current pods, but not those of ${describeTemplateSource(discovery)}, which lack ${formatLabelPairs(listMissingSelectorLabels(service, next))}.`,
-      ),
-    ),
-  ];
+  const findings: Finding[] = [];
+  if (!matchesLabelSelector(stable.selector, next.labels)) {
+    const message = `${formatStableDeploymentName(discovery)} does not select the pods of ${describeTemplateSource(discovery)}.`;
+    findings.push(buildLabelsChangedFinding(discovery, message));
+  }
+  for (const service of discovery.services) {
+    if (!serviceSelectsLabels(service, stable.labels) || serviceSelectsLabels(service, next.labels)) continue;
+    const message = `Service ${service.metadata.name} selects the current pods, but not those of ${describeTemplateSource(discovery)}, which lack ${formatLabelPairs(listMissingSelectorLabels(service, next))}.`;
+    findings.push(buildLabelsChangedFinding(discovery, message));
+  }
+  return findings;
 };
 
 const MAX_LISTED_PATHS = 10;
@@ -116,10 +108,8 @@ const checkRollbackChangesConfig = (
   next: Deployment,
   revision: number,
 ): readonly Finding[] => {
-  const [currentTemplate, previousTemplate] = [
-    withoutRestartMarkers(stable.template),
-    withoutRestartMarkers(next.template),
-  ];
+  const currentTemplate = withoutRestartMarkers(stable.template);
+  const previousTemplate = withoutRestartMarkers(next.template);
   const paths = listChangedPaths(currentTemplate, previousTemplate, 'template').filter(
     (path) => !path.endsWith('.image'),
   );
