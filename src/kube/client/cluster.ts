@@ -1,43 +1,35 @@
-import type { IncomingMessage } from 'node:http';
 import type { Finding } from '../../findings/finding.ts';
-import type { AccessReviewRequest, CallResult, Cluster, ServedKind, WatchEvent } from '../../ports/cluster.ts';
-import { isRecord, parseJson, type UnknownRecord } from '../../util/shape.ts';
+import type { CallResult, Cluster } from '../../ports/cluster.ts';
 import { type Json, ok, type Result } from '../../util/units.ts';
+import { quoteNameIfPrintable } from '../kubeconfig/context.ts';
 import type { KubeconfigProblem } from '../kubeconfig/document.ts';
 import type { LoadedKubeconfig } from '../kubeconfig/load.ts';
-import { loadKubeconfig, quoteNameIfPrintable } from '../kubeconfig/load.ts';
+import { loadKubeconfig } from '../kubeconfig/load.ts';
 import { toGoEscapedJson } from '../objects/json-patch.ts';
 import {
-  getApiGroup,
   isListRef,
   type KubeObject,
   type ListRef,
   type Metadata,
   type ReadRef,
-  type ResourceKind,
   type WriteRequest,
 } from '../objects/objects.ts';
+import { runAccessReviews } from './access-reviews.ts';
+import { collectCallResults, discoverServedVersions, fetchServedKinds } from './discovery.ts';
 import {
   buildCreatePath,
-  buildGroupDiscoveryPath,
   buildListPath,
   buildObjectPath,
   buildPodLogPath,
   buildPodProxyPath,
   buildServiceProxyPath,
-  buildVersionDiscoveryPath,
 } from './paths.ts';
 import { createPodRequester } from './pod-request.ts';
 import { parseKubeStatus, type RequestJson, toCallProblem, toJsonCallResult } from './responses.ts';
-import {
-  type ApiCall,
-  type ApiSender,
-  type ApiSession,
-  buildGetCall,
-  type ClusterOptions,
-  createApiSender,
-  openApiResponseStream,
-} from './sender.ts';
+import { type ApiSender, type ClusterOptions, createApiSender } from './sender.ts';
+import type { ApiCall } from './transport.ts';
+import { buildGetCall } from './transport.ts';
+import { watchObjects } from './watch.ts';
 
 // Implements the `Cluster` port with HTTP requests to the Kubernetes API server.
 
@@ -276,235 +268,4 @@ const fetchResponseText = async (
   return answer.status === 200
     ? { kind: 'ok', value: answer.body }
     : toCallProblem(call, answer, sender.session().redact);
-};
-
-/** The API server ends a watch after this long. A load balancer that cuts idle connections may end it earlier. */
-const WATCH_TIMEOUT_SECONDS = 240;
-
-/**
- * Watches objects, starting with an ADDED event for each existing one. The watch ends if the signal aborts, the API
- * server closes or rejects it, or the connection breaks. The caller must then wait before it lists again.
- */
-export async function* watchObjects(
-  session: ApiSession,
-  options: ClusterOptions,
-  ref: ListRef,
-  signal: AbortSignal,
-): AsyncGenerator<WatchEvent> {
-  const path = buildListPath(ref, { watch: '1', timeoutSeconds: WATCH_TIMEOUT_SECONDS });
-  options.onRequest?.('api');
-  const deadline = AbortSignal.any([signal, AbortSignal.timeout((WATCH_TIMEOUT_SECONDS + 30) * 1000)]);
-  try {
-    const response = await openApiResponseStream(session.loaded, buildGetCall(path), options.userAgent, deadline);
-    if (response.statusCode !== 200) {
-      response.destroy();
-      return;
-    }
-    for await (const line of readResponseLines(response)) {
-      const event = parseWatchEvent(line, ref);
-      if (event === null) return;
-      yield event;
-    }
-  } catch {
-    // A connection error ends the watch in the same way as a normal close.
-  }
-}
-
-/** If the caller stops iterating over the lines, the connection is closed. */
-async function* readResponseLines(response: IncomingMessage): AsyncGenerator<string> {
-  let partialLine = '';
-  response.setEncoding('utf8');
-  for await (const chunk of response) {
-    const lines = (partialLine + chunk).split('\n');
-    partialLine = lines.pop() ?? '';
-    yield* lines.filter((line) => line !== '');
-  }
-}
-
-const WATCH_EVENT_TYPES: ReadonlySet<unknown> = new Set(['ADDED', 'MODIFIED', 'DELETED']);
-
-/**
- * Returns null for an ERROR event, such as an expired resourceVersion, or for a line that is not a watch event. No
- * useful events follow either.
- */
-const parseWatchEvent = (line: string, ref: ListRef): WatchEvent | null => {
-  const event = parseJson(line);
-  return isWatchEvent(event)
-    ? { type: event.type, object: { ...event.object, apiVersion: ref.apiVersion, kind: ref.kind } }
-    : null;
-};
-
-const isWatchEvent = (value: unknown): value is { type: WatchEvent['type']; object: KubeObject } =>
-  typeof value === 'object' &&
-  value !== null &&
-  'type' in value &&
-  WATCH_EVENT_TYPES.has(value.type) &&
-  'object' in value &&
-  typeof value.object === 'object' &&
-  value.object !== null &&
-  'metadata' in value.object;
-
-/** Access reviews are batched to be fast without being throttled by a small API server. */
-const MAX_PARALLEL_ACCESS_REVIEWS = 8;
-/** This path returns an APIGroupList, which has every API group and its versions, but not their resources. */
-const API_GROUP_LIST_PATH = '/apis';
-
-const asRecordArray = (value: unknown): readonly UnknownRecord[] =>
-  Array.isArray(value) ? value.filter(isRecord) : [];
-
-/**
- * Sends one SelfSubjectAccessReview for each permission, and stops at the first error. A resource may include a
- * subresource, such as `pods/log`.
- */
-const runAccessReviews = async (
-  requestJson: RequestJson,
-  questions: readonly AccessReviewRequest[],
-  signal: AbortSignal,
-): Promise<CallResult<readonly boolean[]>> => {
-  const decisions: boolean[] = [];
-  for (let start = 0; start < questions.length; start += MAX_PARALLEL_ACCESS_REVIEWS) {
-    const batch = questions.slice(start, start + MAX_PARALLEL_ACCESS_REVIEWS);
-    for (const result of await Promise.all(batch.map((question) => runAccessReview(requestJson, question, signal)))) {
-      if (result.kind !== 'ok') return result;
-      decisions.push(result.value);
-    }
-  }
-  return { kind: 'ok', value: decisions };
-};
-
-const runAccessReview = async (
-  requestJson: RequestJson,
-  question: AccessReviewRequest,
-  signal: AbortSignal,
-): Promise<CallResult<boolean>> => {
-  const [resource = '', subresource] = question.resource.split('/');
-  const attributes = {
-    verb: question.verb,
-    group: question.group,
-    resource,
-    namespace: question.namespace,
-    ...(subresource === undefined ? {} : { subresource }),
-    ...(question.name === null ? {} : { name: question.name }),
-  };
-  const body = {
-    apiVersion: 'authorization.k8s.io/v1',
-    kind: 'SelfSubjectAccessReview',
-    spec: { resourceAttributes: attributes },
-  };
-  const result = await requestJson(
-    {
-      method: 'POST',
-      path: '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews',
-      contentType: 'application/json',
-      body: JSON.stringify(body),
-      accept: 'application/json',
-      isReadOnly: true,
-    },
-    signal,
-  );
-  if (result.kind !== 'ok') return result;
-  const { status } = result.value;
-  return { kind: 'ok', value: isRecord(status) && status['allowed'] === true };
-};
-
-type ResourceType = Pick<ResourceKind, 'apiVersion' | 'plural'>;
-
-const parseApiGroup = (apiVersion: string): string => getApiGroup({ apiVersion });
-
-/** For each resource, lists the versions of its API group that serve it, with the server's preferred version first. */
-const discoverServedVersions = async (
-  requestJson: RequestJson,
-  types: readonly ResourceType[],
-  signal: AbortSignal,
-): Promise<CallResult<readonly (readonly string[])[]>> => {
-  const groups = [...new Set(types.map(({ apiVersion }) => parseApiGroup(apiVersion)))];
-  const versionsResult = await fetchGroupVersions(requestJson, groups, signal);
-  if (versionsResult.kind !== 'ok') return versionsResult;
-  const kinds = await collectCallResults(
-    versionsResult.value.map((version) => fetchServedKinds(requestJson, version, signal)),
-  );
-  if (kinds.kind !== 'ok') return kinds;
-  const listVersionsServingType = ({ apiVersion, plural }: ResourceType): readonly string[] =>
-    versionsResult.value.filter(
-      (version, index) =>
-        parseApiGroup(version) === parseApiGroup(apiVersion) &&
-        kinds.value[index]?.some((servedKind) => servedKind.plural === plural) === true,
-    );
-  return { kind: 'ok', value: types.map(listVersionsServingType) };
-};
-
-/** Waits for all API calls, and returns either all their values or the first error. */
-const collectCallResults = async <Value>(
-  calls: readonly Promise<CallResult<Value>>[],
-): Promise<CallResult<readonly Value[]>> => {
-  const values: Value[] = [];
-  for (const result of await Promise.all(calls)) {
-    if (result.kind !== 'ok') return result;
-    values.push(result.value);
-  }
-  return { kind: 'ok', value: values };
-};
-
-/**
- * Fetches the versions of these API groups. Several groups are read from the list of all groups in one request, and a
- * single group is read by name.
- */
-const fetchGroupVersions = async (
-  requestJson: RequestJson,
-  groups: readonly string[],
-  signal: AbortSignal,
-): Promise<CallResult<readonly string[]>> => {
-  const namedGroups = groups.filter((group) => group !== '');
-  const fetchDiscoveryDocument = async (path: string): Promise<CallResult<UnknownRecord>> => {
-    const result = await requestJson(buildGetCall(path), signal);
-    return result.kind === 'missing' ? { kind: 'ok', value: {} } : result;
-  };
-  const documents = await collectCallResults([
-    groups.includes('')
-      ? fetchDiscoveryDocument(buildGroupDiscoveryPath(''))
-      : Promise.resolve<CallResult<UnknownRecord>>({ kind: 'ok', value: {} }),
-    ...(namedGroups.length > 1
-      ? [fetchDiscoveryDocument(API_GROUP_LIST_PATH)]
-      : namedGroups.map((group) => fetchDiscoveryDocument(buildGroupDiscoveryPath(group)))),
-  ]);
-  if (documents.kind !== 'ok') return documents;
-  const [core = {}, ...others] = documents.value;
-  const groupDocuments = others.flatMap((document) => [document, ...asRecordArray(document['groups'])]);
-  const versions = namedGroups.flatMap((group) =>
-    groupDocuments.flatMap((document) => readGroupVersions(group, document)),
-  );
-  return { kind: 'ok', value: [...new Set([...readGroupVersions('', core), ...versions])] };
-};
-
-/**
- * Reads the versions from a discovery document, which is an APIVersions for the core group and an APIGroup for any
- * other group.
- */
-const readGroupVersions = (group: string, document: UnknownRecord): readonly string[] => {
-  if (group === '') return Array.isArray(document['versions']) ? document['versions'].map(String) : [];
-  const preferred = isRecord(document['preferredVersion']) ? document['preferredVersion'] : {};
-  const versions = [preferred, ...asRecordArray(document['versions'])].map((version) =>
-    String(version['groupVersion'] ?? ''),
-  );
-  return [...new Set(versions)].filter((version) => version.startsWith(`${group}/`));
-};
-
-/** A 404 counts as no kinds, because an API version can be removed between listing the groups and querying it. */
-const fetchServedKinds = async (
-  requestJson: RequestJson,
-  version: string,
-  signal: AbortSignal,
-): Promise<CallResult<readonly ServedKind[]>> => {
-  const result = await requestJson(buildGetCall(buildVersionDiscoveryPath(version)), signal);
-  if (result.kind === 'missing') return { kind: 'ok', value: [] };
-  if (result.kind !== 'ok') return result;
-  const kinds = asRecordArray(result.value['resources'])
-    .filter(({ name }) => !String(name).includes('/'))
-    .map(({ name, kind, namespaced }) => ({
-      apiVersion: version,
-      kind: String(kind),
-      plural: String(name),
-      isNamespaced: namespaced === true,
-    }));
-  return { kind: 'ok', value: kinds };
 };

@@ -5,13 +5,9 @@ import { getErrorMessage } from '../../util/format.ts';
 import { parseRetryAfter } from '../../util/retry-after.ts';
 import { buildPodProxyPath } from './paths.ts';
 import { parseKubeStatus, toCallProblem } from './responses.ts';
-import {
-  type ApiCall,
-  type ApiSender,
-  type ClusterOptions,
-  isConnectionReset,
-  openApiResponseStream,
-} from './sender.ts';
+import type { ApiSender, ClusterOptions } from './sender.ts';
+import type { ApiCall } from './transport.ts';
+import { isConnectionReset, openApiResponseStream } from './transport.ts';
 
 /** Reading stops at this size, so that the rest of a large response does not pass through the API server. */
 const MAX_BODY_BYTES = 1024 * 1024;

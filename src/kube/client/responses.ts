@@ -2,7 +2,7 @@
 
 import type { CallProblem, CallResult } from '../../ports/cluster.ts';
 import { isRecord, parseJson, type UnknownRecord } from '../../util/shape.ts';
-import type { ApiCall, ApiResponse } from './sender.ts';
+import type { ApiCall, ApiResponse } from './transport.ts';
 
 interface StatusCause {
   readonly field: string;

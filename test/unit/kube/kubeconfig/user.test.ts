@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
 import { registerCredentialProvider } from '../../../../src/kube/client/credentials.ts';
-import { buildGetCall, fetchApiResponse } from '../../../../src/kube/client/sender.ts';
+import { buildGetCall, fetchApiResponse } from '../../../../src/kube/client/transport.ts';
 import { loadKubeconfig } from '../../../../src/kube/kubeconfig/load.ts';
 import { SERVED_DEPLOYMENT_REF, startDeploymentApiServer } from '../../rollout/state/one-deployment.ts';
 import { startTestHttpServer } from '../../system/http/server.ts';
