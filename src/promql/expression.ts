@@ -170,13 +170,13 @@ const parseNumberLiteral = (literal: string): number => {
   return sign * (ms === null ? Number(digits) : ms / 1000);
 };
 
-const parseGroupingClause = (clause: SyntaxNode | null, query: string): Grouping | null =>
-  clause === null
-    ? null
-    : {
-        isExcluding: (clause.getChild('Without') ?? clause.getChild('Ignoring')) !== null,
-        labels: listChildNodes(clause.getChild('GroupingLabels')).map((label) => readPromqlIdentifier(label, query)),
-      };
+const parseGroupingClause = (clause: SyntaxNode | null, query: string): Grouping | null => {
+  if (clause === null) return null;
+  return {
+    isExcluding: (clause.getChild('Without') ?? clause.getChild('Ignoring')) !== null,
+    labels: listChildNodes(clause.getChild('GroupingLabels')).map((label) => readPromqlIdentifier(label, query)),
+  };
+};
 
 const buildSelectorExpression = (node: SyntaxNode, query: string): SelectorExpression => {
   const { selector, terms, naming } = parseSelectorNode(node, query);

@@ -23,11 +23,10 @@ export const COUNTER_FUNCTIONS: readonly string[] = ['rate', 'irate', 'increase'
  * Returns the distinct range durations of the selectors that select one version, joined into a string for comparison.
  */
 const joinVersionRangeDurations = (expression: Expression): string => {
-  const durations = listSubexpressions(expression).flatMap((part) =>
-    part.kind === 'range' && listExpressionSelectors(part).some(({ matchers }) => matchers.some(hasVersionPlaceholder))
-      ? [part.duration]
-      : [],
-  );
+  const durations = listSubexpressions(expression)
+    .filter((part): part is Expression & RangeExpression => part.kind === 'range')
+    .filter((range) => listExpressionSelectors(range).some(({ matchers }) => matchers.some(hasVersionPlaceholder)))
+    .map(({ duration }) => duration);
   return [...new Set(durations)].sort().join();
 };
 
@@ -69,12 +68,15 @@ type LookbackKind = 'nothing' | 'window' | 'range';
  */
 export const classifyQueryLookback = (query: string): LookbackKind => {
   const windows = findPlaceholders(query).filter(({ name }) => name === 'window');
-  const lookbacks = listSyntaxNodes(parseTreeWithPlaceholders(query).top).flatMap((node): readonly LookbackKind[] => {
-    if (node.name === 'OffsetExpr' || node.name === 'StepInvariantExpr') return ['range'];
-    if (node.name !== 'MatrixSelector' && node.name !== 'SubqueryExpr') return [];
-    return [windows.some(({ from }) => from === node.getChild('DurationExpr')?.from) ? 'window' : 'range'];
-  });
-  return lookbacks.includes('range') ? 'range' : (lookbacks[0] ?? 'nothing');
+  let lookback: LookbackKind = 'nothing';
+  for (const node of listSyntaxNodes(parseTreeWithPlaceholders(query).top)) {
+    if (node.name === 'OffsetExpr' || node.name === 'StepInvariantExpr') return 'range';
+    if (node.name !== 'MatrixSelector' && node.name !== 'SubqueryExpr') continue;
+    const isWindow = windows.some(({ from }) => from === node.getChild('DurationExpr')?.from);
+    if (!isWindow) return 'range';
+    lookback = 'window';
+  }
+  return lookback;
 };
 
 export interface RangeSelector {
@@ -93,17 +95,18 @@ export interface RangeSelector {
 export const listVersionRangeSelectors = (expression: Expression | null): readonly RangeSelector[] => {
   const parts = listSubexpressions(expression);
   if (parts.some(({ kind }) => kind === 'subquery' || kind === 'shift')) return [];
-  return parts
-    .flatMap((call) => (call.kind === 'call' ? call.args.map((range) => ({ of: call.name, range })) : []))
-    .flatMap(({ of, range }): readonly RangeSelector[] => {
+  const rangeSelectors: RangeSelector[] = [];
+  for (const call of parts) {
+    if (call.kind !== 'call') continue;
+    for (const range of call.args) {
       const [selector] = range.args;
-      if (range.kind !== 'range' || range.duration === null || selector?.kind !== 'selector') return [];
+      if (range.kind !== 'range' || range.duration === null || selector?.kind !== 'selector') continue;
+      if (!selector.matchers.some(hasVersionPlaceholder)) continue;
       const ms = range.duration === 'window' ? 0 : range.duration;
-      return selector.matchers.some(hasVersionPlaceholder)
-        ? [{ functionName: of, selector: selector.text, ms, at: range.at }]
-        : [];
-    })
-    .sort((a, b) => a.at[0] - b.at[0]);
+      rangeSelectors.push({ functionName: call.name, selector: selector.text, ms, at: range.at });
+    }
+  }
+  return rangeSelectors.sort((a, b) => a.at[0] - b.at[0]);
 };
 
 export const isCounterRange = ({ functionName }: RangeSelector): boolean => COUNTER_FUNCTIONS.includes(functionName);
@@ -129,11 +132,12 @@ export const isAverageOverRange = (
 /**
  * Finds the shortest range that follows a selector, ignoring subqueries. Returns null if no range is a plain duration.
  */
-export const findShortestRange = (query: string): { readonly text: string; readonly ms: Ms } | null =>
-  findNodesByName(parseSyntaxTree(query), 'MatrixSelector')
-    .flatMap((node) => {
-      const text = getNodeText(node.getChild('DurationExpr'), query).trim();
-      const ms = parsePromqlDuration(text);
-      return ms === null ? [] : [{ text, ms }];
-    })
-    .sort((a, b) => a.ms - b.ms)[0] ?? null;
+export const findShortestRange = (query: string): { readonly text: string; readonly ms: Ms } | null => {
+  let shortestRange: { text: string; ms: Ms } | null = null;
+  for (const node of findNodesByName(parseSyntaxTree(query), 'MatrixSelector')) {
+    const text = getNodeText(node.getChild('DurationExpr'), query).trim();
+    const ms = parsePromqlDuration(text);
+    if (ms !== null && (shortestRange === null || ms < shortestRange.ms)) shortestRange = { text, ms };
+  }
+  return shortestRange;
+};

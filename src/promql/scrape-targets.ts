@@ -13,23 +13,21 @@ import {
  * Prometheus writes on every scrape (https://prometheus.io/docs/concepts/jobs_instances/).
  */
 export const buildScrapeTargetSelectors = (query: string): readonly string[] => {
-  const versionSelectors = listExpressionSelectors(parsePromql(query)).flatMap(({ metric, matchers }) => {
+  const metricSelectors: string[] = [];
+  const upSelectors: string[] = [];
+  for (const { metric, matchers } of listExpressionSelectors(parsePromql(query))) {
     const placeholderMatchers = matchers.filter(({ value }) =>
       findPlaceholders(value).some(({ name }) => isPlaceholder(name)),
     );
     const isVersionSpecific = placeholderMatchers.some(
       (matcher) => hasVersionPlaceholder(matcher) && !matcher.operator.startsWith('!'),
     );
-    return metric !== null && isVersionSpecific
-      ? [{ metric, matchers: placeholderMatchers.map(({ text }) => text).join(', ') }]
-      : [];
-  });
-  return [
-    ...new Set([
-      ...versionSelectors.map(({ metric, matchers }) => `{__name__=${JSON.stringify(metric)}, ${matchers}}`),
-      ...versionSelectors.map(({ matchers }) => `up{${matchers}}`),
-    ]),
-  ];
+    if (metric === null || !isVersionSpecific) continue;
+    const matchersText = placeholderMatchers.map(({ text }) => text).join(', ');
+    metricSelectors.push(`{__name__=${JSON.stringify(metric)}, ${matchersText}}`);
+    upSelectors.push(`up{${matchersText}}`);
+  }
+  return [...new Set([...metricSelectors, ...upSelectors])];
 };
 
 /**

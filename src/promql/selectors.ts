@@ -124,5 +124,6 @@ export const toHistogramSumSelector = (histogram: string): string | null => {
 /** Lists the argument of each `scalar(…)` call in a query. */
 export const listScalarArguments = (query: string): readonly string[] =>
   listSyntaxNodes(parseSyntaxTree(query))
-    .flatMap((node) => (getCalledFunctionName(node) === 'Scalar' ? (node.getChild('FunctionCallBody') ?? []) : []))
+    .filter((node) => getCalledFunctionName(node) === 'Scalar')
+    .flatMap((node) => node.getChild('FunctionCallBody') ?? [])
     .map((body) => getNodeText(body, query));

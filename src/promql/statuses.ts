@@ -199,8 +199,8 @@ const KNOWN_VALUE_SETS = [...KNOWN_WORD_SETS, GRPC_CODE_NUMBERS];
  * that `INTERNAL` will never appear.
  */
 const usesOtherGrpcSpelling = (list: readonly string[], values: readonly string[]): boolean => {
-  const otherSpelling =
-    list === GRPC_CODE_NAMES ? GRPC_UPPER_CASE_NAMES : list === GRPC_UPPER_CASE_NAMES ? GRPC_CODE_NAMES : [];
+  if (list !== GRPC_CODE_NAMES && list !== GRPC_UPPER_CASE_NAMES) return false;
+  const otherSpelling = list === GRPC_CODE_NAMES ? GRPC_UPPER_CASE_NAMES : GRPC_CODE_NAMES;
   return values.some((value) => otherSpelling.includes(value) && !list.includes(value));
 };
 
@@ -228,13 +228,11 @@ export const predictFutureMatch = (matcher: LabelMatcher, values: readonly strin
   const classes = values.some((value) => /X/.test(value))
     ? HTTP_STATUS_CLASSES.map((statusClassName) => statusClassName.toUpperCase())
     : HTTP_STATUS_CLASSES;
-  const lists = [
-    ...(values.some(isHttpStatusCode) ? [HTTP_STATUS_CODES] : []),
-    ...(values.some(isHttpStatusClass) ? [classes] : []),
-    ...KNOWN_VALUE_SETS.filter(
-      (list) => values.some((value) => list.includes(value)) && !usesOtherGrpcSpelling(list, values),
-    ),
-  ];
+  const lists = KNOWN_VALUE_SETS.filter(
+    (list) => values.some((value) => list.includes(value)) && !usesOtherGrpcSpelling(list, values),
+  );
+  if (values.some(isHttpStatusCode)) lists.push(HTTP_STATUS_CODES);
+  if (values.some(isHttpStatusClass)) lists.push(classes);
   if (lists.some((list) => list.some(matches))) return { kind: 'will' };
   const pattern = values.every(isStatusCodeOrClass) ? suggestRegexMatcher(matcher) : null;
   if (pattern !== null) return { kind: 'never', instead: pattern };

@@ -9,11 +9,14 @@ export type { SyntaxNode };
 export const parseSyntaxTree = (query: string): SyntaxNode => parser.parse(query).topNode;
 
 /** Replaces each placeholder with a valid token of the same length, so that offsets still match the user's query. */
-const replacePlaceholdersWithTokens = (query: string): string =>
-  findPlaceholders(query).reduce((text, { name, from, to }) => {
+const replacePlaceholdersWithTokens = (query: string): string => {
+  let text = query;
+  for (const { name, from, to } of findPlaceholders(query)) {
     const token = name === 'window' ? '5m'.padEnd(to - from) : 'x'.repeat(to - from);
-    return text.slice(0, from) + token + text.slice(to);
-  }, query);
+    text = text.slice(0, from) + token + text.slice(to);
+  }
+  return text;
+};
 
 /** Parses a query that may have placeholders. Returns the syntax tree and the text that was actually parsed. */
 export const parseTreeWithPlaceholders = (query: string): { readonly top: SyntaxNode; readonly text: string } => {

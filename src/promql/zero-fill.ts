@@ -37,25 +37,29 @@ export const zeroFillErrorSeries = (query: string): ZeroFilledQuery | null => {
   const top = parseSyntaxTree(query);
   // The query may be MetricsQL, whose structure is unknown, so it is not rewritten.
   if (hasSyntaxError(top)) return null;
-  const edits = findNodesByName(top, 'VectorSelector').flatMap((node) => {
+  const edits: { from: number; to: number; text: string }[] = [];
+  const selectors = new Set<string>();
+  const displaySelectors = new Set<string>();
+  for (const node of findNodesByName(top, 'VectorSelector')) {
     const selector = getNodeText(node, query);
     const anyStatus = toAnyStatusSelector(selector);
-    const part = anyStatus === null ? null : findErrorCountExpression(node);
-    if (anyStatus === null || part === null) return [];
-    const [before, after] = [query.slice(part.from, node.from), query.slice(node.to, part.to)];
+    if (anyStatus === null) continue;
+    const part = findErrorCountExpression(node);
+    if (part === null) continue;
+    const before = query.slice(part.from, node.from);
+    const after = query.slice(node.to, part.to);
     const text = `((${getNodeText(part, query)}) or 0 * (${before}${anyStatus.text}${after}))`;
-    return [{ from: part.from, to: part.to, text, selector, shown: anyStatus.shown }];
-  });
+    edits.push({ from: part.from, to: part.to, text });
+    selectors.add(selector);
+    displaySelectors.add(anyStatus.shown);
+  }
   if (edits.length === 0) return null;
-  const filled = edits.reduceRight((text, edit) => text.slice(0, edit.from) + edit.text + text.slice(edit.to), query);
-  const listDistinct = (getField: (edit: (typeof edits)[number]) => string): readonly string[] => [
-    ...new Set(edits.map(getField)),
-  ];
-  return {
-    query: filled,
-    selectors: listDistinct(({ selector }) => selector),
-    displaySelectors: listDistinct(({ shown }) => shown),
-  };
+
+  // The last edit is applied first, so that the offsets of the earlier ones stay valid.
+  let filledQuery = query;
+  for (const { from, to, text } of edits.toReversed())
+    filledQuery = filledQuery.slice(0, from) + text + filledQuery.slice(to);
+  return { query: filledQuery, selectors: [...selectors], displaySelectors: [...displaySelectors] };
 };
 
 /** Turns `r{code=~"5.."}` into `r{code!=""}`. Returns null if the selector does not select only failures. */
@@ -65,11 +69,12 @@ const toAnyStatusSelector = (text: string): { readonly text: string; readonly sh
   const errorMatchers = selector.value.matchers.filter(selectsOnlyErrors);
   const getLabelName = (matcher: string): string => /^(?:"(?:[^"\\]|\\.)*"|\w+)/.exec(matcher)?.[0] ?? '';
   if (errorMatchers.length === 0) return null;
+  let anyStatusText = text;
+  for (const matcher of errorMatchers) {
+    anyStatusText = anyStatusText.replace(matcher.text, () => `${getLabelName(matcher.text)}!=""`);
+  }
   return {
-    text: errorMatchers.reduce(
-      (rewritten, matcher) => rewritten.replace(matcher.text, () => `${getLabelName(matcher.text)}!=""`),
-      text,
-    ),
+    text: anyStatusText,
     shown: `${selector.value.metric ?? ''}{${errorMatchers.map((matcher) => matcher.text).join(', ')}}`,
   };
 };

@@ -52,9 +52,8 @@ const formatBytes = (bytes: number): string => {
 export const formatResourceAmount = (resource: string, amount: number): string => {
   if (resource === 'cpu') return `${formatThreeDigits(amount)} CPU`;
   if (/^(memory|ephemeral-storage|hugepages-.*)$/.test(resource)) return formatBytes(amount);
-  return resource === 'pods'
-    ? `${amount} ${amount === 1 ? 'pod' : 'pods'}`
-    : `${formatThreeDigits(amount)} ${resource}`;
+  if (resource === 'pods') return `${amount} ${amount === 1 ? 'pod' : 'pods'}`;
+  return `${formatThreeDigits(amount)} ${resource}`;
 };
 
 /** Returns the message of a thrown value, whether or not it is an `Error`. */

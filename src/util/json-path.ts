@@ -2,7 +2,11 @@ import { findClosestName } from './name-suggestions.ts';
 import { asArray, asRecord } from './shape.ts';
 import { ok, problem, type Result } from './units.ts';
 
-type PathStep = { readonly key: string } | { readonly index: number } | { readonly field: string; readonly is: string };
+type PathStep =
+  | { readonly kind: 'key'; readonly key: string }
+  | { readonly kind: 'index'; readonly index: number }
+  /** Selects the array elements whose `field` has this value, as `[?(@.name=="a")]` does. */
+  | { readonly kind: 'filter'; readonly field: string; readonly value: string };
 
 /** A path in the subset of JSONPath that selects a single value. No part of the path is evaluated as code. */
 export interface JsonPath {
@@ -33,11 +37,10 @@ export const parseJsonPath = (input: string): Result<JsonPath, string> => {
   const rest = text.slice(matches.reduce((length, [match]) => length + match.length, 0));
   const comparison = TRAILING_COMPARISON_PATTERN.exec(rest);
   if (comparison === null) return problem(rest);
-  const steps = matches.map(([, word, quoted, index, field, is = '']): PathStep => {
-    if (index !== undefined) return { index: Number(index) };
-    return field === undefined
-      ? { key: unquoteLiteral(word ?? quoted ?? '') }
-      : { field: unquoteLiteral(field), is: unquoteLiteral(is) };
+  const steps = matches.map(([, word, quoted, index, field, value = '']): PathStep => {
+    if (index !== undefined) return { kind: 'index', index: Number(index) };
+    if (field !== undefined) return { kind: 'filter', field: unquoteLiteral(field), value: unquoteLiteral(value) };
+    return { kind: 'key', key: unquoteLiteral(word ?? quoted ?? '') };
   });
   return ok({ steps, equals: comparison[1] === undefined ? null : unquoteLiteral(comparison[1]) });
 };
@@ -46,9 +49,9 @@ const scalarToString = (value: unknown): string | null =>
   ['string', 'number', 'boolean'].includes(typeof value) ? String(value) : null;
 
 const applyPathStep = (value: unknown, step: PathStep): readonly unknown[] => {
-  if ('key' in step) return Object.hasOwn(asRecord(value), step.key) ? [asRecord(value)[step.key]] : [];
-  if ('index' in step) return [asArray(value).at(step.index)].filter((element) => element !== undefined);
-  return asArray(value).filter((item) => scalarToString(asRecord(item)[step.field]) === step.is);
+  if (step.kind === 'key') return Object.hasOwn(asRecord(value), step.key) ? [asRecord(value)[step.key]] : [];
+  if (step.kind === 'index') return [asArray(value).at(step.index)].filter((element) => element !== undefined);
+  return asArray(value).filter((item) => scalarToString(asRecord(item)[step.field]) === step.value);
 };
 
 /**
@@ -62,10 +65,11 @@ const toMetricValue = (value: unknown, equals: string | null): number => {
 };
 
 /** Returns one number for each value that the JSONPath selects. */
-export const readNumbersAtPath = (content: unknown, { steps, equals }: JsonPath): readonly number[] =>
-  steps
-    .reduce<readonly unknown[]>((values, step) => values.flatMap((value) => applyPathStep(value, step)), [content])
-    .map((value) => toMetricValue(value, equals));
+export const readNumbersAtPath = (content: unknown, { steps, equals }: JsonPath): readonly number[] => {
+  let values: readonly unknown[] = [content];
+  for (const step of steps) values = values.flatMap((value) => applyPathStep(value, step));
+  return values.map((value) => toMetricValue(value, equals));
+};
 
 const MAX_KEYS_TO_COMPARE = 1_000;
 
@@ -75,5 +79,5 @@ export const suggestJsonKey = (content: unknown, [step, ...rest]: JsonPath['step
   const [next] = applyPathStep(content, step);
   if (next !== undefined) return suggestJsonKey(next, rest);
   const keys = Object.keys(asRecord(content)).filter((key) => /^[\w.-]{1,60}$/.test(key));
-  return 'key' in step ? findClosestName(step.key, keys.slice(0, MAX_KEYS_TO_COMPARE)) : null;
+  return step.kind === 'key' ? findClosestName(step.key, keys.slice(0, MAX_KEYS_TO_COMPARE)) : null;
 };

@@ -17,7 +17,11 @@ export const createSecretRedactor = (secrets: readonly string[]): ((text: string
   const candidates = [...new Set(parts)].filter((part) => part.length >= MIN_SECRET_LENGTH && !AUTH_SCHEMES.has(part));
   const shortSecrets = candidates.filter((part) => part.length < FRAGMENT_LENGTH).sort((a, b) => b.length - a.length);
   const redactFragments = createSecretFragmentRedactor(candidates);
-  return (text) => shortSecrets.reduce((rest, secret) => rest.replaceAll(secret, MASK), redactFragments(text));
+  return (text) => {
+    let redactedText = redactFragments(text);
+    for (const secret of shortSecrets) redactedText = redactedText.replaceAll(secret, MASK);
+    return redactedText;
+  };
 };
 
 /** Creates a redactor that masks only long secrets and their fragments. A short secret may be a common word. */

@@ -13,11 +13,12 @@ export const asString = (value: unknown): string | null => (typeof value === 'st
 export const asCount = (value: unknown): number | null =>
   typeof value === 'number' && Number.isSafeInteger(value) && value >= 0 ? value : null;
 
+const withSortedKeys = (record: UnknownRecord): UnknownRecord =>
+  Object.fromEntries(Object.entries(record).sort(([a], [b]) => (a < b ? -1 : 1)));
+
 /** Serialises a value as JSON with sorted keys, so that equal values give equal strings. */
 export const toCanonicalJson = (value: unknown): string =>
-  JSON.stringify(value, (_key, member: unknown) =>
-    isRecord(member) ? Object.fromEntries(Object.entries(member).sort(([a], [b]) => (a < b ? -1 : 1))) : member,
-  ) ?? 'null';
+  JSON.stringify(value, (_key, member: unknown) => (isRecord(member) ? withSortedKeys(member) : member)) ?? 'null';
 
 /** Returns undefined if the text is not valid JSON. */
 export const parseJson = (text: string): unknown => {

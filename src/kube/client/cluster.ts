@@ -1,5 +1,6 @@
 import type { Finding } from '../../findings/finding.ts';
 import type { CallResult, Cluster } from '../../ports/cluster.ts';
+import { asRecord, asString } from '../../util/shape.ts';
 import { type Json, ok, type Result } from '../../util/units.ts';
 import { quoteNameIfPrintable } from '../kubeconfig/context.ts';
 import type { KubeconfigProblem } from '../kubeconfig/document.ts';
@@ -69,11 +70,12 @@ export const createClusterClient = (options: ClusterOptions): Result<ConnectedCl
       const reloadResult = loadKubeconfig(options);
       return (reloadResult.ok ? reloadResult.value : sender.session().loaded).exported();
     },
-    read: async (ref, signal) =>
-      stripResultToNameIfRequested(
-        toKubeObjectResult(await requestJson(buildGetCall(buildObjectPath(ref), buildAcceptHeader(ref)), signal), ref),
-        ref,
-      ),
+    read: async (ref, signal) => {
+      const call = buildGetCall(buildObjectPath(ref), buildAcceptHeader(ref));
+      const result = await requestJson(call, signal);
+      if (result.kind !== 'ok') return result;
+      return { kind: 'ok', value: stripToNameIfRequested(toKubeObject(result.value, ref), ref) };
+    },
     list: (ref, signal) => listAllObjects(requestJson, ref, signal),
     watch: (ref, signal) => watchObjects(sender.session(), options, ref, signal),
     send: async (request, { dryRun, signal }) => {
@@ -150,14 +152,14 @@ const toMetadata = (value: unknown): Metadata =>
   typeof value === 'object' && value !== null ? { name: '', ...value } : { name: '' };
 
 /**
- * Requesting these kinds makes the API server return only an object's metadata:
+ * Requesting a `PartialObjectMetadata` kind makes the API server return only an object's metadata:
  * https://kubernetes.io/docs/reference/using-api/api-concepts/#metadata-only-fetches
  */
-const METADATA_ONLY_KINDS = { one: 'PartialObjectMetadata', many: 'PartialObjectMetadataList' } as const;
-const buildAcceptHeader = (ref: ReadRef): string =>
-  ref.nameOnly === true
-    ? `application/json;as=${isListRef(ref) ? METADATA_ONLY_KINDS.many : METADATA_ONLY_KINDS.one};g=meta.k8s.io;v=v1`
-    : 'application/json';
+const buildAcceptHeader = (ref: ReadRef): string => {
+  if (ref.nameOnly !== true) return 'application/json';
+  const kind = isListRef(ref) ? 'PartialObjectMetadataList' : 'PartialObjectMetadata';
+  return `application/json;as=${kind};g=meta.k8s.io;v=v1`;
+};
 
 /**
  * A name-only read also drops the annotations, because kubectl's last-applied-configuration can contain a Secret's
@@ -165,9 +167,6 @@ const buildAcceptHeader = (ref: ReadRef): string =>
  */
 const stripToNameIfRequested = (object: KubeObject, { nameOnly, apiVersion, kind }: ReadRef): KubeObject =>
   nameOnly === true ? { apiVersion, kind, metadata: { name: object.metadata.name } } : object;
-
-const stripResultToNameIfRequested = (result: CallResult<KubeObject>, ref: ReadRef): CallResult<KubeObject> =>
-  result.kind === 'ok' ? { kind: 'ok', value: stripToNameIfRequested(result.value, ref) } : result;
 
 /** If the continue token expires during pagination, the list is restarted once. */
 const listAllObjects = async (
@@ -200,10 +199,7 @@ const fetchAllListPages = async (
   return { kind: 'ok', value: objects };
 };
 
-const readContinueToken = (metadata: unknown): string | null =>
-  typeof metadata === 'object' && metadata !== null && 'continue' in metadata && typeof metadata.continue === 'string'
-    ? metadata.continue || null
-    : null;
+const readContinueToken = (metadata: unknown): string | null => asString(asRecord(metadata)['continue']) || null;
 
 const buildWriteCall = (request: WriteRequest, dryRun: boolean): ApiCall => {
   const mediaTypes = { contentType: request.contentType, accept: 'application/json' };

@@ -67,14 +67,11 @@ const fetchGroupVersions = async (
     const result = await requestJson(buildGetCall(path), signal);
     return result.kind === 'missing' ? { kind: 'ok', value: {} } : result;
   };
-  const documents = await collectCallResults([
-    groups.includes('')
-      ? fetchDiscoveryDocument(buildGroupDiscoveryPath(''))
-      : Promise.resolve<CallResult<UnknownRecord>>({ kind: 'ok', value: {} }),
-    ...(namedGroups.length > 1
-      ? [fetchDiscoveryDocument(API_GROUP_LIST_PATH)]
-      : namedGroups.map((group) => fetchDiscoveryDocument(buildGroupDiscoveryPath(group)))),
-  ]);
+  const coreDocument = groups.includes('')
+    ? fetchDiscoveryDocument(buildGroupDiscoveryPath(''))
+    : Promise.resolve<CallResult<UnknownRecord>>({ kind: 'ok', value: {} });
+  const groupPaths = namedGroups.length > 1 ? [API_GROUP_LIST_PATH] : namedGroups.map(buildGroupDiscoveryPath);
+  const documents = await collectCallResults([coreDocument, ...groupPaths.map(fetchDiscoveryDocument)]);
   if (documents.kind !== 'ok') return documents;
   const [core = {}, ...others] = documents.value;
   const groupDocuments = others.flatMap((document) => [document, ...asRecordArray(document['groups'])]);

@@ -16,10 +16,11 @@ const buildCollectionPath = (ref: ResourceKind & { readonly namespace: string })
 };
 
 const withQueryString = (path: string, query: Query): string => {
-  const entries = Object.entries(query).flatMap(([name, value]) =>
-    value === null ? [] : [[name, String(value)] as const],
-  );
-  return entries.length === 0 ? path : `${path}?${new URLSearchParams(Object.fromEntries(entries))}`;
+  const parameters = new URLSearchParams();
+  for (const [name, value] of Object.entries(query)) {
+    if (value !== null) parameters.set(name, String(value));
+  }
+  return parameters.size === 0 ? path : `${path}?${parameters}`;
 };
 
 /** An empty namespace addresses a cluster-scoped object. */

@@ -1,6 +1,6 @@
 // Maps API server responses to `CallResult`s.
 
-import type { CallProblem, CallResult } from '../../ports/cluster.ts';
+import type { CallProblem, CallResult, FieldConflict } from '../../ports/cluster.ts';
 import { isRecord, parseJson, type UnknownRecord } from '../../util/shape.ts';
 import type { ApiCall, ApiResponse } from './transport.ts';
 
@@ -44,10 +44,11 @@ export const parseKubeStatus = (body: string): StatusBody | null => {
  * pkg/util/managedfields/internal/conflict.go).
  */
 const buildConflictProblem = (message: string, status: StatusBody | null): CallProblem => {
-  const fields = (status?.causes ?? []).flatMap((cause) => {
+  const fields: FieldConflict[] = [];
+  for (const cause of status?.causes ?? []) {
     const manager = /^conflict with "((?:[^"\\]|\\.)*)"/.exec(cause.message)?.[1];
-    return manager === undefined ? [] : [{ field: cause.field, manager }];
-  });
+    if (manager !== undefined) fields.push({ field: cause.field, manager });
+  }
   return fields.length === 0 ? { kind: 'conflict', message } : { kind: 'conflict', message, fields };
 };
 

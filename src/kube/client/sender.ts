@@ -97,10 +97,11 @@ export const createApiSender = (options: ClusterOptions): Result<ApiSender, Kube
   };
   return ok({
     session: () => session,
-    send: (call, signal) =>
-      (call.method === 'GET' || call.isReadOnly === true) && call.isSingleAttempt !== true
-        ? sendWithRetries(sendWithCredentialReload, call, signal, options.deadlineMs ?? REQUEST_TIMEOUT_MS)
-        : sendWithCredentialReload(call, signal),
+    send: (call, signal) => {
+      const isRetryable = (call.method === 'GET' || call.isReadOnly === true) && call.isSingleAttempt !== true;
+      if (!isRetryable) return sendWithCredentialReload(call, signal);
+      return sendWithRetries(sendWithCredentialReload, call, signal, options.deadlineMs ?? REQUEST_TIMEOUT_MS);
+    },
   });
 };
 

@@ -81,26 +81,22 @@ export const selectKubeconfigContext = (
     return createUndefinedEntryError(where, 'user', referencedNames.user);
   const server = parseServerUrl(asKubeconfigFields(cluster['cluster']), where);
   if (!server.ok) return server;
+
+  const warnings = [
+    ...checkDuplicateEntryName(document.clusters, cluster, 'cluster'),
+    ...checkDuplicateEntryName(document.users, user, 'user'),
+  ];
+  if (user === undefined && document.users.length > 0) {
+    const message = `The kubeconfig's ${where} has no user, so no credentials are sent`;
+    warnings.push(createFinding('kubeconfig-no-user', 'kubeconfig', message, "Set the context's `user`"));
+  }
   return ok({
     name,
     cluster: asKubeconfigFields(cluster['cluster']),
     user: asKubeconfigFields(user?.['user']),
     namespace: asKubeconfigString(context['namespace']) || 'default',
     server: server.value,
-    warnings: [
-      ...checkDuplicateEntryName(document.clusters, cluster, 'cluster'),
-      ...checkDuplicateEntryName(document.users, user, 'user'),
-      ...(user === undefined && document.users.length > 0
-        ? [
-            createFinding(
-              'kubeconfig-no-user',
-              'kubeconfig',
-              `The kubeconfig's ${where} has no user, so no credentials are sent`,
-              "Set the context's `user`",
-            ),
-          ]
-        : []),
-    ],
+    warnings,
   });
 };
 
@@ -113,22 +109,15 @@ const checkDuplicateEntryName = (
   usedEntry: KubeconfigFields | undefined,
   entryType: string,
 ): readonly Finding[] => {
-  const name = asKubeconfigString(usedEntry?.['name']);
-  return list.some(
-    (entry) =>
-      asKubeconfigString(entry['name']) === name &&
-      usedEntry !== undefined &&
-      !isDeepStrictEqual(entry[entryType], usedEntry[entryType]),
-  )
-    ? [
-        createFinding(
-          'kubeconfig-duplicate-name',
-          'kubeconfig',
-          `The kubeconfig defines ${entryType}${quoteNameIfPrintable(name)} twice. The first entry is used`,
-          "To use the other entry, give each a unique name, or pass only this cluster's file",
-        ),
-      ]
-    : [];
+  if (usedEntry === undefined) return [];
+  const name = asKubeconfigString(usedEntry['name']);
+  const hasDifferentDuplicate = list.some(
+    (entry) => asKubeconfigString(entry['name']) === name && !isDeepStrictEqual(entry[entryType], usedEntry[entryType]),
+  );
+  if (!hasDifferentDuplicate) return [];
+  const message = `The kubeconfig defines ${entryType}${quoteNameIfPrintable(name)} twice. The first entry is used`;
+  const advice = "To use the other entry, give each a unique name, or pass only this cluster's file";
+  return [createFinding('kubeconfig-duplicate-name', 'kubeconfig', message, advice)];
 };
 
 /**
@@ -141,12 +130,8 @@ const hasOnlyUnnamedEntries = ({ clusters, contexts }: KubeconfigDocument): bool
 /** A single context with a single cluster is unambiguous, although kubectl would require selecting it. */
 export const findSoleContextName = ({ clusters, contexts }: KubeconfigDocument): string | null => {
   const [firstContext, ...others] = contexts;
-  return firstContext !== undefined &&
-    others.length === 0 &&
-    clusters.length === 1 &&
-    isCompleteContextEntry(firstContext)
-    ? asKubeconfigString(firstContext['name'])
-    : null;
+  if (firstContext === undefined || others.length > 0 || clusters.length !== 1) return null;
+  return isCompleteContextEntry(firstContext) ? asKubeconfigString(firstContext['name']) : null;
 };
 
 const findEntryByName = (list: readonly KubeconfigFields[], name: string): KubeconfigFields | undefined =>

@@ -51,7 +51,9 @@ const listSecretsInField = (key: string, field: unknown): readonly string[] => {
   const isSecret = FILE_PATH_KEYS.test(key) ? !LIKELY_FILE_PATH.test(String(field)) : SECRET_NAME.test(key);
   if (!isSecret) return [];
   const text = String(field);
-  return [...listPrintableSecretForms(text), ...(BEARER_PREFIX.test(text) ? [withoutBearerPrefix(text)] : [])];
+  const secrets = [...listPrintableSecretForms(text)];
+  if (BEARER_PREFIX.test(text)) secrets.push(withoutBearerPrefix(text));
+  return secrets;
 };
 
 const BEARER_PREFIX = /^\s*bearer\s+(?=\S)/i;
@@ -74,21 +76,23 @@ const isHarmlessAddress = (name: string, value: string): boolean =>
   (!value.includes('@') || listUrlCredentials(value).length > 0);
 
 /** Finds secrets in an exec plugin's arguments, in both the `--client-secret=…` and `--client-secret …` forms. */
-const listSecretsInArguments = (args: readonly string[]): readonly string[] =>
-  args.flatMap((argument, index) => {
-    const [name = '', ...value] = argument.split('=');
-    if (!name.startsWith('-') || !SECRET_NAME.test(name) || HARMLESS_ARGUMENT.test(name)) return [];
-    return value.length > 0
-      ? listPrintableSecretForms(value.join('='))
-      : listPrintableSecretForms(args[index + 1] ?? '');
-  });
+const listSecretsInArguments = (args: readonly string[]): readonly string[] => {
+  const values: string[] = [];
+  for (const [index, argument] of args.entries()) {
+    const [name = '', ...valueParts] = argument.split('=');
+    if (!name.startsWith('-') || !SECRET_NAME.test(name) || HARMLESS_ARGUMENT.test(name)) continue;
+    values.push(valueParts.length > 0 ? valueParts.join('=') : (args[index + 1] ?? ''));
+  }
+  return values.flatMap(listPrintableSecretForms);
+};
 
 const listAuthProviderSecrets = (provider: unknown): readonly string[] => {
   const config = typeof provider === 'object' && provider !== null && 'config' in provider ? provider.config : null;
   if (typeof config !== 'object' || config === null) return [];
-  return Object.entries(config).flatMap(([key, value]: [string, unknown]) =>
-    NON_SECRET_PROVIDER_KEYS.test(key) || typeof value === 'object' ? [] : listPrintableSecretForms(String(value)),
-  );
+  const fields: readonly [string, unknown][] = Object.entries(config);
+  return fields
+    .filter(([key, value]) => !NON_SECRET_PROVIDER_KEYS.test(key) && typeof value !== 'object')
+    .flatMap(([, value]) => listPrintableSecretForms(String(value)));
 };
 
 /** Returns the base64 `username:password` value that a Basic `Authorization` header would contain. */

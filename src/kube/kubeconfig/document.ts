@@ -34,7 +34,7 @@ export const asKubeconfigEntries = (value: unknown): readonly KubeconfigFields[]
  * Accepts numbers as strings, because a name or password may be all digits and lack the quotes that kubectl requires.
  */
 export const asKubeconfigString = (value: unknown): string =>
-  typeof value === 'number' ? String(value) : typeof value === 'string' ? value : '';
+  typeof value === 'number' || typeof value === 'string' ? String(value) : '';
 
 /**
  * Parses one kubeconfig file, or inline kubeconfig content. It may be incomplete, because only the merged result has to
@@ -132,13 +132,15 @@ const resolveRelativePaths = (
   section: KubeconfigFields,
   keys: readonly string[],
   directory: string | null,
-): KubeconfigFields =>
-  Object.fromEntries(
-    keys.flatMap((key) => {
-      const path = asKubeconfigString(section[key]);
-      return path === '' || directory === null || isAbsolute(path) ? [] : [[key, join(directory, path)]];
-    }),
-  );
+): KubeconfigFields => {
+  if (directory === null) return {};
+  const resolvedPaths: Record<string, string> = {};
+  for (const key of keys) {
+    const path = asKubeconfigString(section[key]);
+    if (path !== '' && !isAbsolute(path)) resolvedPaths[key] = join(directory, path);
+  }
+  return resolvedPaths;
+};
 
 const createClusterPathResolver =
   (directory: string | null) =>

@@ -3,7 +3,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { devNull } from 'node:os';
 import { delimiter, dirname, join, resolve } from 'node:path';
-import { ok, type Result } from '../../util/units.ts';
+import { ok, problem, type Result } from '../../util/units.ts';
 import {
   createKubeconfigError,
   isEmptyKubeconfig,
@@ -87,13 +87,14 @@ const SHELL_VARIABLE = /^\$(?:\{(\w+)\}|(\w+))$/;
 /** Errors never quote the input, even if it looks like a path, because it may be the secret itself in any form. */
 const readKubeconfigFromValue = (input: string, origin: string, sources: KubeconfigSources): KubeconfigResult => {
   const [, bracedName, name = bracedName] = SHELL_VARIABLE.exec(input.trim()) ?? [];
-  const value = name === undefined ? undefined : sources.environment[name];
-  if (name !== undefined && value) return readKubeconfigFromValue(value, `$${name}`, { ...sources, environment: {} });
-  if (name !== undefined)
+  if (name !== undefined) {
+    const value = sources.environment[name];
+    if (value) return readKubeconfigFromValue(value, `$${name}`, { ...sources, environment: {} });
     return createKubeconfigError(
       'kubeconfig-missing',
       `The variable named in ${origin} is not set. Use \`\${{ secrets.NAME }}\``,
     );
+  }
   const lines = parsePathPerLine(input, sources.environment);
   if (lines !== null) return readKubeconfigFromPaths(lines.join(delimiter), origin, sources);
   const text = classifyKubeconfigInput(input);
@@ -169,25 +170,22 @@ const readKubeconfigFromPaths = (input: string, origin: string, sources: Kubecon
  */
 const readKubeconfigFile = (path: string, where: string): Result<KubeconfigDocument, KubeconfigProblem> | null => {
   const bytes = readFileOrErrorCode(path);
-  if (bytes === null) return null;
-  if (typeof bytes === 'string')
-    return createKubeconfigError('kubeconfig-unreadable', `Cannot read ${where} (${bytes})`);
-  const text = classifyKubeconfigInput(decodeTextFile(bytes) ?? bytes.toString('utf8'));
+  if (!bytes.ok) {
+    const isMissing = bytes.problem === 'ENOENT' || bytes.problem === 'ENOTDIR';
+    return isMissing ? null : createKubeconfigError('kubeconfig-unreadable', `Cannot read ${where} (${bytes.problem})`);
+  }
+  const text = classifyKubeconfigInput(decodeTextFile(bytes.value) ?? bytes.value.toString('utf8'));
   if (text.kind === 'damaged')
     return createKubeconfigError('kubeconfig-unreadable', `Cannot read ${where}: ${text.why}`);
   return readKubeconfigDocument(text.kind === 'path' ? text.path : text.text, dirname(resolve(path)), where);
 };
 
-/**
- * Returns the file's bytes, null if it is missing, or else the error code. Node's error message is not used because it
- * quotes the path.
- */
-const readFileOrErrorCode = (path: string): Buffer | string | null => {
+/** Returns the file's bytes, or else the error code. Node's error message is not used because it quotes the path. */
+const readFileOrErrorCode = (path: string): Result<Buffer, string> => {
   try {
-    return readFileSync(path);
+    return ok(readFileSync(path));
   } catch (error) {
-    const code = error instanceof Error && 'code' in error ? String(error.code) : 'unknown';
-    return code === 'ENOENT' || code === 'ENOTDIR' ? null : code;
+    return problem(error instanceof Error && 'code' in error ? String(error.code) : 'unknown');
   }
 };
 
@@ -234,7 +232,7 @@ const buildInClusterKubeconfig = ({
   if (host === undefined || host === '' || !existsSync(`${serviceAccount}/token`)) return null;
   const server = `https://${host.includes(':') ? `[${host}]` : host}:${port}`;
   const bytes = readFileOrErrorCode(`${serviceAccount}/namespace`);
-  const namespace = bytes instanceof Buffer ? bytes.toString('utf8').trim() : '';
+  const namespace = bytes.ok ? bytes.value.toString('utf8').trim() : '';
   const name = 'in-cluster';
   const document = {
     clusters: [{ name, cluster: { server, 'certificate-authority': `${serviceAccount}/ca.crt` } }],

@@ -170,7 +170,8 @@ const readOidcIdToken = (user: KubeconfigFields): string => {
 
 const buildClientUserEntry = (user: KubeconfigFields, hasOwnCredential: boolean): KubeconfigFields => {
   const idToken = readOidcIdToken(user);
-  const handledKeys = ['as', 'exec', 'tokenFile', 'token', ...(idToken === '' ? [] : ['auth-provider'])];
+  const handledKeys = ['as', 'exec', 'tokenFile', 'token'];
+  if (idToken !== '') handledKeys.push('auth-provider');
   const userFields = withoutPathsOverriddenByData(user, ['client-certificate', 'client-key']);
   const keptFields = Object.fromEntries(Object.entries(userFields).filter(([key]) => !handledKeys.includes(key)));
   return {

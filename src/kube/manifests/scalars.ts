@@ -35,7 +35,8 @@ const parseGoInteger = (text: string): bigint | null => {
   if (digits === undefined || digits.replace(/^0[box]?0*/i, '').length > MAX_INTEGER_DIGITS) return null;
   const magnitude = BigInt(digits.replace(/^0(?=\d)/, '0o'));
   if (sign === '-') return magnitude <= MAX_INT64 + 1n ? -magnitude : null;
-  return magnitude <= (sign === '' ? MAX_UINT64 : MAX_INT64) ? magnitude : null;
+  const maxMagnitude = sign === '' ? MAX_UINT64 : MAX_INT64;
+  return magnitude <= maxMagnitude ? magnitude : null;
 };
 
 /** A float that overflows stays a string, which keeps commit hashes such as `12e4567` intact. */

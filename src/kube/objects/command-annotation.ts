@@ -74,7 +74,7 @@ export const readCommandAnnotation = (object: KubeObject): RolloutCommand | null
 
 /** Joins a command's annotation text and its id into a string that identifies this particular request. */
 export const buildRawCommandKey = (text: string, id: string | null | undefined): string =>
-  [text, ...(id == null ? [] : [id.slice(0, MAX_TEXT_LENGTH)])].join(' ');
+  id == null ? text : `${text} ${id.slice(0, MAX_TEXT_LENGTH)}`;
 
 /** Truncates text to one short line without control or formatting characters. Returns null if the result is empty. */
 export const sanitizeAnnotationText = (text: string | null | undefined): string | null => {

@@ -16,7 +16,8 @@ export const normalizeImageName = (image: string): string => {
   const path = host === DOCKER_HUB_HOST && !rest.includes('/') ? `library/${rest}` : rest;
   const tag = /:[^/:]*$/.exec(path)?.[0] ?? '';
   const repository = `${host}/${path.slice(0, path.length - tag.length)}`;
-  return digest === undefined ? `${repository}${tag === '' ? ':latest' : tag}` : `${repository}@${digest}`;
+  if (digest !== undefined) return `${repository}@${digest}`;
+  return `${repository}${tag === '' ? ':latest' : tag}`;
 };
 
 /** Matches tags that are conventionally pushed again for every build, and so do not identify one build. */

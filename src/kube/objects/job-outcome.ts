@@ -99,13 +99,13 @@ export const getJobOutcome = (job: KubeObject, pods: readonly KubeObject[]): Job
       .map((type) => findStatusCondition(job['status'], type))
       .find((condition) => condition !== null && isConditionTrue(condition)) ?? null;
   const failure = findTrueCondition('Failed', 'FailureTarget');
-  if (failure === null)
-    return findTrueCondition('Complete') === null
-      ? (findOutcomeIgnoringSidecars(job, pods) ?? getUnfinishedJobOutcome(job, pods))
-      : createJobOutcome('passed');
-  const exitMessage =
-    failure['reason'] === 'DeadlineExceeded'
-      ? null
-      : describeFailedExit([...listJobContainerStatuses(job, pods), ...pods.flatMap(listContainerStatuses)]);
-  return createJobOutcome('failed', `failed: ${exitMessage ?? formatReasonAndMessage(failure)}`);
+  if (failure !== null) {
+    const exitMessage =
+      failure['reason'] === 'DeadlineExceeded'
+        ? null
+        : describeFailedExit([...listJobContainerStatuses(job, pods), ...pods.flatMap(listContainerStatuses)]);
+    return createJobOutcome('failed', `failed: ${exitMessage ?? formatReasonAndMessage(failure)}`);
+  }
+  if (findTrueCondition('Complete') !== null) return createJobOutcome('passed');
+  return findOutcomeIgnoringSidecars(job, pods) ?? getUnfinishedJobOutcome(job, pods);
 };

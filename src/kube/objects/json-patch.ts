@@ -40,11 +40,15 @@ export const splitJsonPointer = (path: string): readonly string[] =>
     .map((part) => part.replaceAll('~1', '/').replaceAll('~0', '~'));
 
 /** Returns the value at a JSON Pointer, or undefined if there is none. The pointer must not go through an array. */
-export const getValueAtPointer = (object: KubeObject | UnknownRecord, pointer: string): unknown =>
-  splitJsonPointer(pointer).reduce<unknown>((value, part) => {
+export const getValueAtPointer = (object: KubeObject | UnknownRecord, pointer: string): unknown => {
+  let value: unknown = object;
+  for (const part of splitJsonPointer(pointer)) {
     const fields = asRecord(value);
-    return Object.hasOwn(fields, part) ? fields[part] : undefined;
-  }, object);
+    if (!Object.hasOwn(fields, part)) return undefined;
+    value = fields[part];
+  }
+  return value;
+};
 
 const applyOperationAtPath = (
   value: Json,
@@ -54,10 +58,10 @@ const applyOperationAtPath = (
   const isLast = rest.length === 0;
   if (Array.isArray(value)) {
     const index = part === '-' ? value.length : Number(part);
-    const insertedItems = operation.op === 'remove' ? [] : [operation.op === 'add' ? operation.value : null];
     if (!isLast)
       return value.map((item, itemIndex) => (itemIndex === index ? applyOperationAtPath(item, rest, operation) : item));
-    return [...value.slice(0, index), ...insertedItems, ...value.slice(operation.op === 'remove' ? index + 1 : index)];
+    if (operation.op === 'remove') return [...value.slice(0, index), ...value.slice(index + 1)];
+    return [...value.slice(0, index), operation.value, ...value.slice(index)];
   }
   const map = new Map(Object.entries(typeof value === 'object' && value !== null ? value : {}));
   if (!isLast) map.set(part, applyOperationAtPath(map.get(part) ?? {}, rest, operation));
@@ -70,12 +74,13 @@ const applyOperationAtPath = (
  * Applies `add` and `remove` operations locally, for JSON that is stored inside a string field. `test` operations are
  * ignored. The paths must exist.
  */
-export const applyJsonPatch = (value: Json, operations: readonly PatchOperation[]): Json =>
-  operations.reduce<Json>(
-    (document, operation) =>
-      operation.op === 'test' ? document : applyOperationAtPath(document, splitJsonPointer(operation.path), operation),
-    value,
-  );
+export const applyJsonPatch = (value: Json, operations: readonly PatchOperation[]): Json => {
+  let document = value;
+  for (const operation of operations) {
+    if (operation.op !== 'test') document = applyOperationAtPath(document, splitJsonPointer(operation.path), operation);
+  }
+  return document;
+};
 
 /**
  * Serialises JSON with the same escapes as Go. A JSON Patch `test` compares strings in their encoded form

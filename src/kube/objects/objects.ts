@@ -163,10 +163,12 @@ export const SCALED_OBJECT: ResourceKind = {
 
 export const isListRef = (ref: ReadRef): ref is ListRef => 'labelSelector' in ref;
 
-export const toCacheKey = (ref: ReadRef): string =>
-  isListRef(ref)
-    ? `${ref.apiVersion}/${ref.kind}/${ref.namespace}?${ref.labelSelector}${ref.fieldSelector === undefined ? '' : `&${ref.fieldSelector}`}`
-    : `${ref.apiVersion}/${ref.kind}/${ref.namespace}/${ref.name}`;
+export const toCacheKey = (ref: ReadRef): string => {
+  const prefix = `${ref.apiVersion}/${ref.kind}/${ref.namespace}`;
+  if (!isListRef(ref)) return `${prefix}/${ref.name}`;
+  const fieldSelectorSuffix = ref.fieldSelector === undefined ? '' : `&${ref.fieldSelector}`;
+  return `${prefix}?${ref.labelSelector}${fieldSelectorSuffix}`;
+};
 
 /** Formats an object's name for messages, such as `Deployment shop/checkout`. */
 export const formatObjectRef = (ref: ObjectRef): string => `${ref.kind} ${ref.namespace}/${ref.name}`;

@@ -68,13 +68,16 @@ export const listRouteOwners = (
   cache: ObjectCache,
   routes: readonly ObjectRef[],
   fields: Readonly<Record<string, readonly string[]>>,
-): readonly { readonly route: ObjectRef; readonly owner: ManagingTool }[] =>
-  routes.flatMap((route) => {
+): readonly { readonly route: ObjectRef; readonly owner: ManagingTool }[] => {
+  const routeOwners: { route: ObjectRef; owner: ManagingTool }[] = [];
+  for (const route of routes) {
     const object = getCachedObject(cache, route);
-    const owner =
-      object === null ? null : findManagingTool(object, (fields[toCacheKey(route)] ?? []).map(toManagedFieldPath));
-    return owner === null ? [] : [{ route, owner }];
-  });
+    if (object === null) continue;
+    const owner = findManagingTool(object, (fields[toCacheKey(route)] ?? []).map(toManagedFieldPath));
+    if (owner !== null) routeOwners.push({ route, owner });
+  }
+  return routeOwners;
+};
 
 /**
  * Argo CD's tracking annotation has the form `APP:GROUP/KIND:NAMESPACE/NAME`. If it names another object, it was copied
@@ -176,19 +179,18 @@ export const getSelfHealWaitMs = (owners: readonly ManagingTool[]): Ms =>
 
 /** Names the tool that manages an object for use in a sentence, such as `the Argo CD Application checkout`. */
 export const describeManagingTool = ({ tool, name, namespace, set }: ManagingTool): string => {
-  const nameSuffix = name === null ? '' : ` ${namespace === null ? '' : `${namespace}/`}${name}`;
+  const qualifiedName = namespace === null ? name : `${namespace}/${name}`;
   switch (tool) {
     case 'argo-cd':
-      return name === null
-        ? 'Argo CD'
-        : `the Argo CD Application${nameSuffix}${set === null ? '' : ` (ApplicationSet ${set})`}`;
+      if (name === null) return 'Argo CD';
+      return `the Argo CD Application ${qualifiedName}${set === null ? '' : ` (ApplicationSet ${set})`}`;
     case 'kustomization':
-      return name === null ? "Flux's kustomize-controller" : `the Flux Kustomization${nameSuffix}`;
+      return name === null ? "Flux's kustomize-controller" : `the Flux Kustomization ${qualifiedName}`;
     case 'helm-release':
-      return name === null ? "Flux's helm-controller" : `the Flux HelmRelease${nameSuffix}`;
+      return name === null ? "Flux's helm-controller" : `the Flux HelmRelease ${qualifiedName}`;
     case 'config-sync':
       return 'Config Sync';
     case 'helm':
-      return name === null ? 'Helm' : `the Helm release${nameSuffix}`;
+      return name === null ? 'Helm' : `the Helm release ${qualifiedName}`;
   }
 };

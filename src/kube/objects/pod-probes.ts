@@ -26,17 +26,20 @@ const findProbePath = ({ httpGet, grpc, exec }: ContainerProbe): string | null =
   return match === null ? null : (match[1] ?? '/');
 };
 
-export const listPodProbes = (pod: KubeObject): readonly PodProbe[] =>
-  listObjectItems(getPodSpec(pod).containers).flatMap((container) =>
-    (['readinessProbe', 'livenessProbe', 'startupProbe'] as const).flatMap((kind) => {
+export const listPodProbes = (pod: KubeObject): readonly PodProbe[] => {
+  const probes: PodProbe[] = [];
+  for (const container of listObjectItems(getPodSpec(pod).containers)) {
+    for (const kind of ['readinessProbe', 'livenessProbe', 'startupProbe'] as const) {
       const probe = container[kind] ?? {};
       const path = findProbePath(probe);
-      if (path === null) return [];
-      return {
+      if (path === null) continue;
+      probes.push({
         container: container.name,
         path: path.replace(/\?.*/s, ''),
         everyMs: (probe.periodSeconds || DEFAULT_PERIOD_SECONDS) * 1000,
         isStartup: kind === 'startupProbe',
-      };
-    }),
-  );
+      });
+    }
+  }
+  return probes;
+};

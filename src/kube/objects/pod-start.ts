@@ -58,9 +58,10 @@ const describePermanentContainerError = (status: ContainerStatus, hasReadyPod: b
 export const findPermanentStartFailure = (pods: readonly KubeObject[]): string | null => {
   const livePods = pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
   const hasReadyPod = livePods.some(isReadyConditionTrue);
-  const failures = livePods.flatMap(listContainerStatuses).flatMap((container) => {
+  for (const container of livePods.flatMap(listContainerStatuses)) {
     const why = describePermanentContainerError(container, hasReadyPod);
-    return why === null ? [] : [`container ${container.name ?? '?'}: ${why}`];
-  });
-  return failures[0]?.replace(/\s+/g, ' ').slice(0, MAX_REASON_LENGTH) ?? null;
+    if (why === null) continue;
+    return `container ${container.name ?? '?'}: ${why}`.replace(/\s+/g, ' ').slice(0, MAX_REASON_LENGTH);
+  }
+  return null;
 };

@@ -5,10 +5,10 @@ import { createObjectRef, DEPLOYMENT, type ObjectRef, SERVICE } from './objects.
 export const listPreviewObjectRefs = ({
   namespace,
   preview,
-}: Pick<Target, 'namespace' | 'preview'>): readonly ObjectRef[] =>
-  preview?.own == null
-    ? []
-    : [
-        createObjectRef(SERVICE, namespace, preview.own.service),
-        createObjectRef(DEPLOYMENT, namespace, preview.own.deployment),
-      ];
+}: Pick<Target, 'namespace' | 'preview'>): readonly ObjectRef[] => {
+  if (preview?.own == null) return [];
+  return [
+    createObjectRef(SERVICE, namespace, preview.own.service),
+    createObjectRef(DEPLOYMENT, namespace, preview.own.deployment),
+  ];
+};

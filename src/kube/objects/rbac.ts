@@ -93,18 +93,19 @@ export const splitPermissionsIntoTiers = (permissions: readonly Permission[]): P
   const buildPermissionTier = (
     selectVerbs: (permission: Permission) => readonly string[],
     higherTiers: readonly Permission[],
-  ): readonly Permission[] =>
-    mergePermissions(
-      permissions.flatMap((permission) => {
-        const { optional: _optional, isConditional: _isConditional, ...rest } = permission;
-        const isVerbInHigherTier = (verb: string): boolean =>
-          higherTiers.some(
-            (other) => getPermissionKey(other) === getPermissionKey(permission) && other.verbs.includes(verb),
-          );
-        const verbs = selectVerbs(permission).filter((verb) => !isVerbInHigherTier(verb));
-        return verbs.length === 0 ? [] : [{ ...rest, verbs }];
-      }),
-    );
+  ): readonly Permission[] => {
+    const tier: Permission[] = [];
+    for (const permission of permissions) {
+      const { optional: _optional, isConditional: _isConditional, ...rest } = permission;
+      const isVerbInHigherTier = (verb: string): boolean =>
+        higherTiers.some(
+          (other) => getPermissionKey(other) === getPermissionKey(permission) && other.verbs.includes(verb),
+        );
+      const verbs = selectVerbs(permission).filter((verb) => !isVerbInHigherTier(verb));
+      if (verbs.length > 0) tier.push({ ...rest, verbs });
+    }
+    return mergePermissions(tier);
+  };
   const required = buildPermissionTier(({ verbs }) => verbs, []);
   const conditional = buildPermissionTier(
     ({ isConditional, optional = [] }) => (isConditional ? optional : []),
@@ -126,13 +127,11 @@ const formatPermissionTier = (
   heading: string,
   commentPrefix: string,
   rules: readonly Permission[],
-): readonly string[] =>
-  rules.length === 0
-    ? []
-    : [
-        `  # ${heading}`,
-        ...rules.map((permission) => `${formatPolicyRule(permission)} # ${commentPrefix}${permission.why}`),
-      ];
+): readonly string[] => {
+  if (rules.length === 0) return [];
+  const ruleLines = rules.map((permission) => `${formatPolicyRule(permission)} # ${commentPrefix}${permission.why}`);
+  return [`  # ${heading}`, ...ruleLines];
+};
 
 const selectPermissionsInNamespace = (permissions: readonly Permission[], namespace: string): readonly Permission[] =>
   permissions

@@ -1,4 +1,4 @@
-import { asRecord, isRecord } from '../../util/shape.ts';
+import { isRecord } from '../../util/shape.ts';
 import { listChangedPaths } from './changed-paths.ts';
 
 /**
@@ -22,11 +22,9 @@ const pickFieldsSetInManifest = (live: unknown, manifest: unknown): unknown => {
   if (Array.isArray(live) && Array.isArray(manifest) && live.length === manifest.length)
     return live.map((item, index) => pickFieldsSetInManifest(item, manifest[index]));
   if (!isRecord(manifest)) return live;
-  const sharedKeys = Object.keys(manifest).filter((key) => asRecord(live)[key] !== undefined);
-  return isRecord(live)
-    ? Object.fromEntries(sharedKeys.map((key) => [key, pickFieldsSetInManifest(live[key], manifest[key])]))
-    : // If the live object lacks this whole map, it is compared as an empty map.
-      live === undefined
-      ? {}
-      : live;
+  // If the live object lacks this whole map, it is compared as an empty map.
+  if (live === undefined) return {};
+  if (!isRecord(live)) return live;
+  const sharedKeys = Object.keys(manifest).filter((key) => live[key] !== undefined);
+  return Object.fromEntries(sharedKeys.map((key) => [key, pickFieldsSetInManifest(live[key], manifest[key])]));
 };
