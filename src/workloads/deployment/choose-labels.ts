@@ -10,7 +10,7 @@ import { isKeyExcludedFromCopies, withoutTrackingMetadata } from '../../kube/obj
 import { buildCanaryDeploymentSelector, buildCanaryServiceSelector } from './canary/copy.ts';
 import type { Discovery } from './read/discovery.ts';
 import { isPodBeingDeleted, listDeploymentPods } from './read/discovery.ts';
-import type { LabelConstraints, RelabelResult } from './read/labels.ts';
+import type { LabelConstraints, RelabelResult, SelectorOwner } from './read/labels.ts';
 import { buildCanaryServiceName, CANARY_LABEL, findMinimalLabelChanges } from './read/labels.ts';
 import { listSelectorKeys, toLabelSelectorQuery } from './read/selectors.ts';
 import type { Deployment } from './read/shape.ts';
@@ -75,10 +75,10 @@ export const chooseCanaryLabelChanges = (
     const selector = getServiceSelector(candidate);
     if (selector === null) continue;
     if (candidate === sharedService) sharedSelectors.push(selector);
-    else otherServices.push({ what: `Service ${candidate.metadata.name}`, selector });
+    else otherServices.push({ owner: { kind: 'Service', name: candidate.metadata.name }, selector });
   }
   const deployments = [stable, ...others.deployments.filter(({ name }) => name !== stable.name)].map(
-    ({ name, selector }) => ({ what: `Deployment ${name}`, selector }),
+    ({ name, selector }) => ({ owner: { kind: 'Deployment', name } as const, selector }),
   );
   const constraints: LabelConstraints = {
     labels: withoutTrackingMetadata(stable.labels),
@@ -109,27 +109,29 @@ export const buildSelectorFieldForBothVersions = (
   return { arms: listSelectorKeys(selector).length === 0 ? '' : toLabelSelectorQuery(selector) };
 };
 
-const buildSelectorConflictAdvice = ({ services, request }: Discovery, selectorOwner: string): string => {
+const buildSelectorConflictAdvice = ({ services, request }: Discovery, owner: SelectorOwner): string => {
   const leftoverService = services.find(
     ({ metadata }) =>
-      selectorOwner === `Service ${metadata.name}` && metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE,
+      owner.kind === 'Service' &&
+      metadata.name === owner.name &&
+      metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE,
   );
   return leftoverService === undefined
-    ? `Change the selector of ${selectorOwner} to match a label value of its own pods.`
+    ? `Change the selector of ${owner.kind} ${owner.name} to match a label value of its own pods.`
     : `Another rollout created it. If none is in progress, delete it with \`kubectl -n ${request.namespace} delete service ${leftoverService.metadata.name}\`.`;
 };
 
-/** Reports that no label change separates the canary's pods from the selector of `selectorOwner`. */
+/** Reports that no label change separates the canary's pods from the selector of `owner`. */
 export const buildLabelsInseparableFinding = (
   discovery: Discovery,
   stable: Deployment,
-  selectorOwner: string,
+  owner: SelectorOwner,
 ): Finding =>
   createFinding(
     'labels-inseparable',
     `Deployment ${discovery.request.namespace}/${stable.name}`,
-    `The canary's pods cannot be labelled in a way that separates them from ${selectorOwner}.`,
-    buildSelectorConflictAdvice(discovery, selectorOwner),
+    `The canary's pods cannot be labelled in a way that separates them from ${owner.kind} ${owner.name}.`,
+    buildSelectorConflictAdvice(discovery, owner),
   );
 
 /** Reports an existing pod or Deployment that the canary's selectors would also match. */
@@ -145,11 +147,11 @@ export const checkCanarySelectorOverlap = (
     selectors.push({ matchLabels: buildCanaryServiceSelector(service, relabel), matchExpressions: [] });
   const { deployments, pods } = listNonCanaryObjects(discovery, service);
   const overlap = [
-    ...deployments.map(({ name, labels }) => ({ what: `Deployment ${name}`, labels })),
-    ...pods.map(({ metadata }) => ({ what: `pod ${metadata.name}`, labels: metadata.labels ?? {} })),
+    ...deployments.map(({ name, labels }) => ({ description: `Deployment ${name}`, labels })),
+    ...pods.map(({ metadata }) => ({ description: `pod ${metadata.name}`, labels: metadata.labels ?? {} })),
   ].find(({ labels }) => selectors.some((selector) => matchesLabelSelector(selector, labels)));
   if (overlap === undefined) return [];
-  const message = `The canary's selector would also match ${overlap.what}, which is not part of the canary.`;
+  const message = `The canary's selector would also match ${overlap.description}, which is not part of the canary.`;
   const advice = 'Delete it, or change its labels.';
   return [
     createFinding(

@@ -126,7 +126,7 @@ export const resolveDeploymentTarget = (cache: ObjectCache, request: WorkloadReq
     ...checkCanaryNamesAvailable(discovery, canaryService),
   ];
   if (labelResult?.kind === 'impossible') {
-    findings.push(buildLabelsInseparableFinding(discovery, stable, labelResult.what));
+    findings.push(buildLabelsInseparableFinding(discovery, stable, labelResult.owner));
   } else if (labelResult?.kind === 'found') {
     findings.push(
       ...checkCanarySelectorOverlap(discovery, releasedStable, service, labelResult.relabel),

@@ -24,11 +24,17 @@ export const buildCanaryLabelValue = (value: string): string =>
 /** An extra label for the canary's pods, used when none of stable's labels can be given a different value. */
 export const CANARY_LABEL: Labels = { [`${ANNOTATION_PREFIX}track`]: 'canary' };
 
+/** The Service or Deployment that a label selector belongs to. */
+export interface SelectorOwner {
+  readonly kind: 'Service' | 'Deployment';
+  readonly name: string;
+}
+
 export interface LabelConstraints {
   /** The labels of stable's pods. The canary's pods get the same labels, except for those that are changed. */
   readonly labels: Labels;
-  /** Selectors that must not match the canary's pods. `what` names the selector's owner in messages. */
-  readonly avoid: readonly { readonly what: string; readonly selector: LabelSelector }[];
+  /** Selectors that must not match the canary's pods. */
+  readonly avoid: readonly { readonly owner: SelectorOwner; readonly selector: LabelSelector }[];
   /** Selectors that must still match the canary's pods. */
   readonly keep: readonly LabelSelector[];
   /** Label keys that are tried first when a value has to change. */
@@ -37,8 +43,8 @@ export interface LabelConstraints {
 
 export type RelabelResult =
   | { readonly kind: 'found'; readonly relabel: Labels }
-  /** No change of label values stops the selector of the object named in `what` from matching. */
-  | { readonly kind: 'impossible'; readonly what: string };
+  /** No change of label values stops the selector of `owner` from matching. */
+  | { readonly kind: 'impossible'; readonly owner: SelectorOwner };
 
 /**
  * An exact search over up to four labels takes at most a few thousand tries in any real namespace. Beyond that, the
@@ -110,7 +116,7 @@ const searchLabelChangesGreedily = (
       fewestMatches = matchCount;
     }
   }
-  if (bestChanges === null) return { kind: 'impossible', what: firstMatch.what };
+  if (bestChanges === null) return { kind: 'impossible', owner: firstMatch.owner };
   return searchLabelChangesGreedily(constraints, keys, bestChanges);
 };
 

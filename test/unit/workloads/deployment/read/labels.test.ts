@@ -10,7 +10,7 @@ import type { LabelMap } from '../world.ts';
 
 const buildSelector = (matchLabels: LabelMap): LabelSelector => ({ matchLabels, matchExpressions: [] });
 const nameSelectors = (...selectors: readonly LabelSelector[]) =>
-  selectors.map((selector, index) => ({ what: `selector ${index}`, selector }));
+  selectors.map((selector, index) => ({ owner: { kind: 'Service', name: `selector-${index}` } as const, selector }));
 
 describe('findMinimalLabelChanges', () => {
   const cases: readonly {
@@ -120,7 +120,7 @@ describe('findMinimalLabelChanges', () => {
       avoid: nameSelectors(buildSelector({ app: 'a' }), buildSelector({ b: '1' })),
     });
 
-    expect(result).toEqual({ kind: 'impossible', what: 'selector 1' });
+    expect(result).toEqual({ kind: 'impossible', owner: { kind: 'Service', name: 'selector-1' } });
   });
 });
 
