@@ -6,14 +6,14 @@ import type { Ms, Result } from '../util/units.ts';
  * placeholders, logins, poll rate, HTTP statuses, running totals, late data and corrections.
  */
 export interface CountProvider extends ProviderKind {
-  ask(range: ProviderQueryRange): ProviderRequest;
+  buildRequest(range: ProviderQueryRange): ProviderRequest;
   /** Parses the body of a successful response. May throw if the body is not in the vendor's format. */
-  read(body: string, range: ProviderQueryRange): Result<readonly BucketCountRow[], ProviderQueryError>;
+  parseResponse(body: string, range: ProviderQueryRange): Result<readonly BucketCountRow[], ProviderQueryError>;
   /**
    * Interprets an HTTP error status that has a special meaning for this provider. Returns null if the usual meaning
    * applies.
    */
-  refusalOf?(status: number, body: string): ProviderQueryError | null;
+  parseErrorResponse?(status: number, body: string): ProviderQueryError | null;
   /** A hint for users: the usual reason why a query returns no data from this provider, and the fix. */
   readonly emptyHint?: string;
 }
@@ -71,5 +71,5 @@ export interface BucketCountRow {
  */
 export interface ProviderQueryError {
   readonly kind: 'partial' | 'invalid' | 'not-found' | 'denied' | 'limited';
-  readonly words: string;
+  readonly message: string;
 }

@@ -14,7 +14,8 @@ export interface LockHolder {
 
 export type AcquireLockResult =
   | {
-      readonly kind: 'acquired' /** The lock was acquired. Its fencing `token` changes with every takeover. */;
+      readonly kind: 'acquired';
+      /** The lock holder's fencing token, which changes with every takeover. */
       readonly token: string;
       readonly rollout: SavedRollout | null;
     }

@@ -51,7 +51,7 @@ export const zeroFillErrorSeries = (query: string): ZeroFilledQuery | null => {
     const text = `((${getNodeText(part, query)}) or 0 * (${before}${anyStatus.text}${after}))`;
     edits.push({ from: part.from, to: part.to, text });
     selectors.add(selector);
-    displaySelectors.add(anyStatus.shown);
+    displaySelectors.add(anyStatus.displaySelector);
   }
   if (edits.length === 0) return null;
 
@@ -63,7 +63,7 @@ export const zeroFillErrorSeries = (query: string): ZeroFilledQuery | null => {
 };
 
 /** Turns `r{code=~"5.."}` into `r{code!=""}`. Returns null if the selector does not select only failures. */
-const toAnyStatusSelector = (text: string): { readonly text: string; readonly shown: string } | null => {
+const toAnyStatusSelector = (text: string): { readonly text: string; readonly displaySelector: string } | null => {
   const selector = compileSelector(text);
   if (!selector.ok) return null;
   const errorMatchers = selector.value.matchers.filter(selectsOnlyErrors);
@@ -75,7 +75,7 @@ const toAnyStatusSelector = (text: string): { readonly text: string; readonly sh
   }
   return {
     text: anyStatusText,
-    shown: `${selector.value.metric ?? ''}{${errorMatchers.map((matcher) => matcher.text).join(', ')}}`,
+    displaySelector: `${selector.value.metric ?? ''}{${errorMatchers.map((matcher) => matcher.text).join(', ')}}`,
   };
 };
 

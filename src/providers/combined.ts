@@ -92,11 +92,11 @@ interface PodDiscoveryResult {
   readonly findings: readonly Finding[];
   readonly notices: readonly Finding[];
   /** The queries that no pod source can serve. */
-  readonly open: readonly BoundQuery[];
+  readonly unassignedQueries: readonly BoundQuery[];
   /** The findings that explain why the pod sources cannot serve a metric, by metric name. */
-  readonly missing: ReadonlyMap<string, readonly Finding[]>;
+  readonly findingsByMissingMetric: ReadonlyMap<string, readonly Finding[]>;
   /** Unassigned metrics that the pods do expose, but that are usable only with `allow`. */
-  readonly allowable: ReadonlyMap<string, FallbackPodSource>;
+  readonly fallbackByMetric: ReadonlyMap<string, FallbackPodSource>;
   readonly intervalMs: Ms | null;
 }
 
@@ -119,15 +119,22 @@ const checkAllProviders = async (
   // Earlier choices of provider are forgotten, because a preset tries several queries under one metric name.
   for (const { metric } of queries) providerByMetric.delete(metric);
   const podDiscovery = await discoverMetricsOnPods(pods, providerByMetric, queries, signal);
-  const { open, missing, allowable } = podDiscovery;
-  const prometheusCheck = prometheus === null || open.length === 0 ? null : await prometheus.check(open, signal);
+  const { unassignedQueries, findingsByMissingMetric, fallbackByMetric } = podDiscovery;
+  const prometheusCheck =
+    prometheus === null || unassignedQueries.length === 0 ? null : await prometheus.check(unassignedQueries, signal);
   const failedQueries =
-    prometheusCheck === null ? open : open.filter(({ metric }) => hasErrorForMetric(prometheusCheck, metric));
-  const prometheusQueries = open.filter((query) => isCounterQuery(query) && !failedQueries.includes(query));
+    prometheusCheck === null
+      ? unassignedQueries
+      : unassignedQueries.filter(({ metric }) => hasErrorForMetric(prometheusCheck, metric));
+  const prometheusQueries = unassignedQueries.filter(
+    (query) => isCounterQuery(query) && !failedQueries.includes(query),
+  );
   if (prometheus !== null) {
     for (const { metric } of prometheusQueries) providerByMetric.set(metric, prometheus);
   }
-  const acceptedFallbacks = [...allowable].filter(([name]) => failedQueries.some(({ metric }) => metric === name));
+  const acceptedFallbacks = [...fallbackByMetric].filter(([name]) =>
+    failedQueries.some(({ metric }) => metric === name),
+  );
   for (const [name, { source }] of acceptedFallbacks) providerByMetric.set(name, source);
   const intervalMs = findLongestInterval([
     podDiscovery.intervalMs,
@@ -137,7 +144,7 @@ const checkAllProviders = async (
     findings: [
       ...podDiscovery.findings,
       ...(prometheusCheck?.findings ?? []),
-      ...failedQueries.flatMap(({ metric }) => missing.get(metric) ?? []),
+      ...failedQueries.flatMap(({ metric }) => findingsByMissingMetric.get(metric) ?? []),
       ...prometheusQueries.map(buildScrapeFallbackFinding),
     ],
     notices: [...podDiscovery.notices, ...(prometheusCheck?.notices ?? [])],
@@ -160,19 +167,19 @@ const discoverMetricsOnPods = async (
 ): Promise<PodDiscoveryResult> => {
   const findings: Finding[] = [];
   const notices: Finding[] = [];
-  const missing = new Map<string, readonly Finding[]>();
-  const allowable = new Map<string, FallbackPodSource>();
+  const findingsByMissingMetric = new Map<string, readonly Finding[]>();
+  const fallbackByMetric = new Map<string, FallbackPodSource>();
   const intervals: Ms[] = [];
   for (const source of pods) {
     const batch = queries.filter((query) => isCounterQuery(query) && !providerByMetric.has(query.metric));
     if (batch.length === 0) break;
     const discovery = await source.discover(batch, signal);
     const intervalMs = discovery.scrapeIntervalMs ?? SCRAPE_ROUND_INTERVAL_MS;
-    findings.push(...discovery.about);
+    findings.push(...discovery.podFindings);
     // A metric with an error, such as a missing status label, is not assigned to these pods, because a later provider
     // may have the label.
-    const isUsable = ({ has, findings: metricFindings }: MetricDiscovery): boolean =>
-      has && !metricFindings.some(({ severity }) => severity === 'error');
+    const isUsable = ({ isExposed, findings: metricFindings }: MetricDiscovery): boolean =>
+      isExposed && !metricFindings.some(({ severity }) => severity === 'error');
     for (const metricDiscovery of discovery.metrics) {
       const { metric } = metricDiscovery;
       if (isUsable(metricDiscovery)) {
@@ -180,15 +187,27 @@ const discoverMetricsOnPods = async (
         findings.push(...metricDiscovery.findings);
         notices.push(...(metricDiscovery.notices ?? []));
       } else {
-        missing.set(metric, [...(missing.get(metric) ?? []), ...metricDiscovery.findings]);
-        if (metricDiscovery.has && !allowable.has(metric)) allowable.set(metric, { source, intervalMs });
+        findingsByMissingMetric.set(metric, [
+          ...(findingsByMissingMetric.get(metric) ?? []),
+          ...metricDiscovery.findings,
+        ]);
+        if (metricDiscovery.isExposed && !fallbackByMetric.has(metric))
+          fallbackByMetric.set(metric, { source, intervalMs });
       }
     }
     if (discovery.metrics.some(isUsable)) intervals.push(intervalMs);
   }
-  const open = queries.filter(({ metric }) => !providerByMetric.has(metric));
-  for (const query of open) if (!isCounterQuery(query)) missing.set(query.metric, [buildNeedsPrometheusFinding(query)]);
-  return { findings, notices, open, missing, allowable, intervalMs: findLongestInterval(intervals) };
+  const unassignedQueries = queries.filter(({ metric }) => !providerByMetric.has(metric));
+  for (const query of unassignedQueries)
+    if (!isCounterQuery(query)) findingsByMissingMetric.set(query.metric, [buildNeedsPrometheusFinding(query)]);
+  return {
+    findings,
+    notices,
+    unassignedQueries,
+    findingsByMissingMetric,
+    fallbackByMetric,
+    intervalMs: findLongestInterval(intervals),
+  };
 };
 
 const hasErrorForMetric = ({ findings }: ProviderCheckResult, metric: string): boolean =>
@@ -216,7 +235,7 @@ const TIMER_SLACK_MS: Ms = 250;
 export const throttleCounterQueries = (source: MetricsProvider, clock: Pick<Clock, 'now'>): MetricsProvider => {
   const cache = new Map<
     string,
-    { readonly askedAt: Ms; readonly query: string; readonly sample: Sample | undefined }
+    { readonly queriedAt: Ms; readonly query: string; readonly sample: Sample | undefined }
   >();
   const toCacheKey = ({ metric, arm }: BoundQuery): string => JSON.stringify([metric, arm]);
   return {
@@ -227,7 +246,9 @@ export const throttleCounterQueries = (source: MetricsProvider, clock: Pick<Cloc
         const cached = cache.get(toCacheKey(query));
         const isSameQuery = cached?.query === JSON.stringify(query);
         return (
-          isSameQuery && now >= cached.askedAt && now - cached.askedAt < PROMETHEUS_POLL_INTERVAL_MS - TIMER_SLACK_MS
+          isSameQuery &&
+          now >= cached.queriedAt &&
+          now - cached.queriedAt < PROMETHEUS_POLL_INTERVAL_MS - TIMER_SLACK_MS
         );
       };
       const batch = queries.filter((query) => !isCached(query));
@@ -235,7 +256,7 @@ export const throttleCounterQueries = (source: MetricsProvider, clock: Pick<Cloc
       const freshSamples = new Map(batch.map((query, index) => [query, samples[index]]));
       for (const [query, sample] of freshSamples)
         if (query.kind !== 'measured')
-          cache.set(toCacheKey(query), { askedAt: now, query: JSON.stringify(query), sample });
+          cache.set(toCacheKey(query), { queriedAt: now, query: JSON.stringify(query), sample });
       return queries.flatMap(
         (query) => (freshSamples.has(query) ? freshSamples.get(query) : cache.get(toCacheKey(query))?.sample) ?? [],
       );

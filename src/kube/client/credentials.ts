@@ -27,10 +27,10 @@ export interface Credential {
 
 /** An error in obtaining a credential, with a message that is suitable for the user. */
 export class CredentialError extends Error {
-  readonly isOfPlugin: boolean;
-  constructor(message: string, isOfPlugin = true) {
+  readonly isFromPlugin: boolean;
+  constructor(message: string, isFromPlugin = true) {
     super(message);
-    this.isOfPlugin = isOfPlugin;
+    this.isFromPlugin = isFromPlugin;
     this.name = 'CredentialError';
   }
 }

@@ -163,7 +163,7 @@ const LEGACY_AUTH_PROVIDER =
 const asTransportError = (error: unknown, signal: AbortSignal): TransportError => {
   if (error instanceof TransportError) return error;
   if (error instanceof CredentialError)
-    return new TransportError(error.message, false, error.isOfPlugin ? 'credential-plugin' : undefined);
+    return new TransportError(error.message, false, error.isFromPlugin ? 'credential-plugin' : undefined);
   if (signal.aborted) {
     const isDeadline = signal.reason instanceof DOMException && signal.reason.name === 'TimeoutError';
     return new TransportError(isDeadline ? 'the request timed out' : 'the request was cancelled', isDeadline);

@@ -49,8 +49,8 @@ export const createAuthenticators = (baseDeps: AuthDependencies): Authenticators
     return redactedText;
   };
   const redact: Redactors = {
-    whole: redactWholeSecrets,
-    pieces: (text) =>
+    wholeSecrets: redactWholeSecrets,
+    fragments: (text) =>
       createSecretRedactor([...secrets].slice(-MAX_FRAGMENT_REDACTED_SECRETS))(redactWholeSecrets(text)),
   };
   const deps = { ...baseDeps, mask };
@@ -104,7 +104,7 @@ const withTokenExpiryTracking = (
   };
 };
 
-type Redactors = Readonly<Record<'whole' | 'pieces', (text: string) => string>>;
+type Redactors = Readonly<Record<'wholeSecrets' | 'fragments', (text: string) => string>>;
 
 interface HttpCall {
   readonly method: 'GET' | Parameters<Http['send']>[0];
@@ -164,8 +164,8 @@ const createAuthenticatedHttp = (
   // An error or warning in a response may quote the request's credentials. It ends up in GitHub comments, which the
   // runner does not mask.
   const redactResponse = (response: HttpResult): HttpResult => {
-    if (response.kind === 'unreachable') return { ...response, message: redact.pieces(response.message) };
-    const body = response.status < 300 ? redact.whole(response.body) : redact.pieces(response.body);
+    if (response.kind === 'unreachable') return { ...response, message: redact.fragments(response.message) };
+    const body = response.status < 300 ? redact.wholeSecrets(response.body) : redact.fragments(response.body);
     return { ...response, body };
   };
   return {

@@ -20,7 +20,7 @@ export interface QueryCheckResult {
   readonly findings: readonly Finding[];
   readonly notices?: readonly Finding[];
   /** Stable's raw series, from which the scrape interval is estimated. */
-  readonly raw: readonly LabelledSeries[];
+  readonly rawSeries: readonly LabelledSeries[];
 }
 
 export const buildQueryErrorFinding = (query: BoundQuery, { code, message, isUnauthorised }: QueryProblem): Finding => {
@@ -34,7 +34,7 @@ export const buildQueryErrorFinding = (query: BoundQuery, { code, message, isUna
 
 export const buildFailedQueryCheck = (query: BoundQuery, problem: QueryProblem): QueryCheckResult => ({
   findings: [buildQueryErrorFinding(query, problem)],
-  raw: [],
+  rawSeries: [],
 });
 
 export interface EmptySelectorExplanation {

@@ -25,7 +25,7 @@ export interface QueryOptions {
 }
 
 interface RawQueryResult {
-  readonly answer: PrometheusQueryResult;
+  readonly result: PrometheusQueryResult;
   /** The response body. Null if no response arrived. */
   readonly body: string | null;
 }
@@ -53,13 +53,13 @@ export const createPrometheusQueryRunner = (options: QueryOptions): RunQuery => 
     const url = buildInstantQueryUrl(address, { query, ...(at === null ? {} : { time: (at / 1000).toFixed(3) }) });
     const hasLatencyParameter = ['nocache', 'latency_offset'].some((name) => url.searchParams.has(name));
     const withNoCache = (): URL => withQueryParameter(url, 'nocache', '1');
-    let result = await send(needsNoCache && !hasLatencyParameter ? withNoCache() : url, signal);
-    if (!needsNoCache && !hasLatencyParameter && isVictoriaMetricsResponse(result.body)) {
+    let response = await send(needsNoCache && !hasLatencyParameter ? withNoCache() : url, signal);
+    if (!needsNoCache && !hasLatencyParameter && isVictoriaMetricsResponse(response.body)) {
       needsNoCache = true;
-      result = await send(withNoCache(), signal);
+      response = await send(withNoCache(), signal);
     }
-    const { answer } = result;
-    return answer.ok ? answer : problem({ ...answer.problem, message: redact(answer.problem.message) });
+    const { result } = response;
+    return result.ok ? result : problem({ ...result.problem, message: redact(result.problem.message) });
   };
 };
 
@@ -77,7 +77,7 @@ const withQueryParameter = (url: URL, name: string, value: string): URL => {
 };
 
 const buildUnreachableResult = (message: string, retryAfterMs: Ms | null = null): RawQueryResult => ({
-  answer: createUnreachableProblem(message, retryAfterMs),
+  result: createUnreachableProblem(message, retryAfterMs),
   body: null,
 });
 
@@ -92,7 +92,7 @@ const createDirectQuerySender =
     if (response.kind === 'unreachable')
       return buildUnreachableResult(`${response.message}${suggestServiceAddress(address, response.message)}`);
     return {
-      answer: parsePrometheusResponse(response.status, response.body, response.retryAfterMs),
+      result: parsePrometheusResponse(response.status, response.body, response.retryAfterMs),
       body: response.body,
     };
   };
@@ -108,7 +108,7 @@ const createProxiedQuerySender =
       return buildUnreachableResult(`API server proxy: ${response.message}${serviceHint}`, retryAfterMs);
     }
     const { status, body, retryAfterMs = null } = response.value;
-    return { answer: parsePrometheusResponse(status, body, retryAfterMs), body };
+    return { result: parsePrometheusResponse(status, body, retryAfterMs), body };
   };
 
 /**

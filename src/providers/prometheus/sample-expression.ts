@@ -64,7 +64,7 @@ const sampleExpressionWithZeroFill = async (
  */
 const parseSuccessRatioQuery = (
   query: string,
-): { readonly part: string; readonly all: string; readonly shown: string } | null => {
+): { readonly successSelector: string; readonly allCodesSelector: string; readonly displaySelector: string } | null => {
   const selectors = listQuerySelectors(query);
   const [part, total] = selectors.map(({ text }) => compileSelector(text));
   const text = selectors[0]?.text ?? '';
@@ -81,9 +81,9 @@ const parseSuccessRatioQuery = (
   for (const matcher of successMatchers)
     allCodesSelector = allCodesSelector.replace(matcher.text, () => `${matcher.label}!=""`);
   return {
-    part: text,
-    all: allCodesSelector,
-    shown: `${part.value.metric ?? ''}{${successMatchers.map(({ text }) => text).join(', ')}}`,
+    successSelector: text,
+    allCodesSelector,
+    displaySelector: `${part.value.metric ?? ''}{${successMatchers.map(({ text }) => text).join(', ')}}`,
   };
 };
 
@@ -103,11 +103,11 @@ export const sampleZeroSuccessRatio = async (
   const [totalSample, successes] = await Promise.all([
     evaluateExpressionOnce(
       runQuery,
-      { ...query, query: query.query.replaceAll(ratio.part, () => ratio.all) },
+      { ...query, query: query.query.replaceAll(ratio.successSelector, () => ratio.allCodesSelector) },
       to,
       signal,
     ),
-    runQuery(ratio.part, to, signal),
+    runQuery(ratio.successSelector, to, signal),
   ]);
   const hasNoSuccessSeries = successes.ok && successes.value.series.length === 0;
   if (
@@ -116,7 +116,7 @@ export const sampleZeroSuccessRatio = async (
     ![1, 100].some((fullRatio) => Math.abs(totalSample.value - fullRatio) < 1e-6)
   )
     return null;
-  const assumed = `there are requests but no series for ${ratio.shown}, which counts as zero successes`;
+  const assumed = `there are requests but no series for ${ratio.displaySelector}, which counts as zero successes`;
   return { ...totalSample, value: 0, assumed };
 };
 

@@ -43,7 +43,7 @@ export const checkExpressionQuery = async (
   signal: AbortSignal,
 ): Promise<QueryCheckResult> => {
   const selectors = listQuerySelectors(query.query);
-  const [response, ...raw] = await Promise.all([
+  const [response, ...rawResults] = await Promise.all([
     runQueryWithZeroFill(runQuery, query.query, signal),
     ...selectors.map((selector) => runQuery(buildRangeQuery(selector.text, PREFLIGHT_QUERY_RANGE), null, signal)),
   ]);
@@ -51,16 +51,16 @@ export const checkExpressionQuery = async (
   const { type } = response.value;
   if (type === 'matrix')
     return buildFailedQueryCheck(query, { code: 'metric-invalid', message: RANGE_VECTOR_MESSAGE, retryAfterMs: null });
-  const seriesBySelector = raw.map((rawResult) => (rawResult.ok ? rawResult.value.series : []));
+  const seriesBySelector = rawResults.map((rawResult) => (rawResult.ok ? rawResult.value.series : []));
   const rawSeries = seriesBySelector.flat();
   const series = deduplicateReplicaSeries(response.value.series, query.replicaLabels);
-  if (series.length > 1) return { findings: [buildSeveralSeriesFinding(query, series)], raw: rawSeries };
+  if (series.length > 1) return { findings: [buildSeveralSeriesFinding(query, series)], rawSeries };
 
   const value = series[0]?.points[0]?.[1];
-  const emptySelectors = selectors.filter((_, index) => isEmptyQueryResult(raw[index]));
+  const emptySelectors = selectors.filter((_, index) => isEmptyQueryResult(rawResults[index]));
   if (value === undefined) {
     const finding = await explainMissingQueryValue(runQuery, query, emptySelectors, rawSeries, signal);
-    return { findings: [finding], raw: rawSeries };
+    return { findings: [finding], rawSeries };
   }
 
   const hiddenDiagnosis =
@@ -74,16 +74,19 @@ export const checkExpressionQuery = async (
     const scalarFinding = await findScalarWithSeveralSeries(runQuery, query, signal);
     findings.push(scalarFinding ?? buildQueryNanFinding(query, value));
   }
-  const selectorResults = selectors.map((selector, index) => ({ selector, found: seriesBySelector[index] ?? [] }));
+  const selectorResults = selectors.map((selector, index) => ({
+    selector,
+    matchedSeries: seriesBySelector[index] ?? [],
+  }));
   findings.push(...hiddenDiagnosis.findings, ...checkFailureOnlySelectors(query, selectorResults));
 
   const where = formatQueryLocation(query);
   const isAboveMax = value > (query.limits?.max ?? value);
-  for (const { selector, found } of selectorResults) {
-    findings.push(...checkMatcherExcludesFailures(where, selector.text, found));
-    if (isAboveMax) findings.push(...checkMatcherExcludesSuccesses(where, selector.text, found));
+  for (const { selector, matchedSeries } of selectorResults) {
+    findings.push(...checkMatcherExcludesFailures(where, selector.text, matchedSeries));
+    if (isAboveMax) findings.push(...checkMatcherExcludesSuccesses(where, selector.text, matchedSeries));
   }
-  return { ...hiddenDiagnosis, findings, raw: rawSeries };
+  return { ...hiddenDiagnosis, findings, rawSeries };
 };
 
 /** Builds the finding for a PromQL expression that returns no value for stable, naming the most likely cause. */
@@ -306,14 +309,14 @@ const MULTIPLIED_BY_ZERO = /^[(\s]*0\s*\*|\*\s*0[)\s]*$/;
  */
 const checkFailureOnlySelectors = (
   query: MeasuredQuery,
-  series: readonly { readonly selector: SelectorText; readonly found: readonly LabelledSeries[] }[],
+  series: readonly { readonly selector: SelectorText; readonly matchedSeries: readonly LabelledSeries[] }[],
 ): readonly Finding[] => {
   const zeroFilledSelectors = zeroFillErrorSeries(query.query)?.selectors ?? [];
   const failureOnlySelectors = series.filter(
-    ({ selector, found }) =>
-      found.length > 0 &&
+    ({ selector, matchedSeries }) =>
+      matchedSeries.length > 0 &&
       !zeroFilledSelectors.includes(selector.text) &&
-      found.every(({ points }) => (points.at(-1)?.[1] ?? 0) > 0) &&
+      matchedSeries.every(({ points }) => (points.at(-1)?.[1] ?? 0) > 0) &&
       tryCompileSelector(selector.text)?.matchers.some(selectsServerErrors) === true &&
       !toleratesEmptySelector(query.query, selector.text, () => true),
   );

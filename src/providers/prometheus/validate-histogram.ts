@@ -28,11 +28,14 @@ export const checkLatencyQuery = async (
   const response = await runQuery(buildRangeQuery(query.histogram, PREFLIGHT_QUERY_RANGE), null, signal);
   if (!response.ok) return buildFailedQueryCheck(query, response.problem);
   const { series } = response.value;
-  if (series.length > 0) return { findings: checkHistogramBounds(query, series), raw: series };
+  if (series.length > 0) return { findings: checkHistogramBounds(query, series), rawSeries: series };
   const explanations = await Promise.all(
     listQuerySelectors(query.histogram).map((selector) => explainEmptyHistogram(runQuery, query, selector, signal)),
   );
-  return { findings: [buildQueryNoDataFinding(query, '`histogram` has no data for stable.', explanations)], raw: [] };
+  return {
+    findings: [buildQueryNoDataFinding(query, '`histogram` has no data for stable.', explanations)],
+    rawSeries: [],
+  };
 };
 
 const checkHistogramBounds = (query: LatencyQuery, series: readonly LabelledSeries[]): readonly Finding[] => {

@@ -36,9 +36,9 @@ export const checkPrometheusQueries = async (
   signal: AbortSignal,
 ): Promise<ProviderCheckResult> => {
   const results = await Promise.all(queries.map((query) => checkPrometheusQuery(runQuery, query, signal)));
-  const intervals = results.flatMap(({ raw }) => estimateScrapeInterval(raw) ?? []);
+  const intervals = results.flatMap(({ rawSeries }) => estimateScrapeInterval(rawSeries) ?? []);
   const bucketFindings = queries.flatMap((query, index) =>
-    checkThresholdAboveLastBucket(query, results[index]?.raw ?? [], queries.length === 1),
+    checkThresholdAboveLastBucket(query, results[index]?.rawSeries ?? [], queries.length === 1),
   );
   return {
     findings: deduplicateFindings([...results.flatMap(({ findings }) => findings), ...bucketFindings]),
@@ -56,14 +56,14 @@ const checkPrometheusQuery = async (
 ): Promise<QueryCheckResult> => {
   const result = await checkQueryByKind(runQuery, query, signal);
   if (query.kind === 'measured') {
-    const fallbackTargets = result.raw.length === 0 ? (query.targets ?? []) : [];
+    const fallbackTargets = result.rawSeries.length === 0 ? (query.targets ?? []) : [];
     const targetSeries = await fetchFirstNonEmptyResult(
       runQuery,
       fallbackTargets.map((selector) => buildRangeQuery(selector, PREFLIGHT_QUERY_RANGE)),
       null,
       signal,
     );
-    return { ...result, raw: [...result.raw, ...(targetSeries ?? [])] };
+    return { ...result, rawSeries: [...result.rawSeries, ...(targetSeries ?? [])] };
   }
   return { ...result, findings: [...result.findings, ...checkRecordedRatesUsedAsCounters(query)] };
 };
@@ -95,19 +95,22 @@ const checkRequestsAndFailuresQuery = async (
   ]);
   if (!requests.ok || !failures.ok) {
     const failedResponses = [requests, failures].filter((response) => !response.ok);
-    return { findings: failedResponses.map(({ problem }) => buildQueryErrorFinding(query, problem)), raw: [] };
+    return { findings: failedResponses.map(({ problem }) => buildQueryErrorFinding(query, problem)), rawSeries: [] };
   }
-  const raw = requests.value.series;
-  if (raw.length > 0) {
+  const rawSeries = requests.value.series;
+  if (rawSeries.length > 0) {
     const diagnosis = isEmptyQueryResult(failures)
       ? await checkEmptyFailuresSelector(runQuery, query, signal)
       : EMPTY_DIAGNOSIS;
-    return { ...diagnosis, raw };
+    return { ...diagnosis, rawSeries };
   }
   const explanations = await Promise.all(
     listQuerySelectors(query.requests).map((selector) => explainEmptySelector(runQuery, query, selector, signal)),
   );
-  return { findings: [buildQueryNoDataFinding(query, '`requests` has no data for stable.', explanations)], raw: [] };
+  return {
+    findings: [buildQueryNoDataFinding(query, '`requests` has no data for stable.', explanations)],
+    rawSeries: [],
+  };
 };
 
 /**

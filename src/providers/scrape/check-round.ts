@@ -8,23 +8,29 @@ import { MAX_PODS_PER_ROUND } from './rounds.ts';
 type CompletedRound = ScrapeRound & { readonly kind: 'read' };
 
 /** Only the first pod's error is shown, because the pods of one version usually fail in the same way. */
-export const describeUnresponsivePods = (silent: CompletedRound['silent']): string => {
-  const [first] = silent;
-  const podsText = silent.length === 1 ? 'the only pod scraped' : `any of the ${silent.length} pods scraped`;
+export const describeUnresponsivePods = (failedPods: CompletedRound['failedPods']): string => {
+  const [first] = failedPods;
+  const podsText = failedPods.length === 1 ? 'the only pod scraped' : `any of the ${failedPods.length} pods scraped`;
   return `no metrics from ${podsText}: ${first?.pod}: ${first?.problem.message}`;
 };
 
 interface ScrapeSourceInfo {
   readonly name: 'scrape' | 'scrape-router';
-  readonly whose: string;
+  readonly podsDescription: string;
   readonly bytesPerSecond: number;
 }
 
 /** Reports problems with listing or scraping the pods, independent of any query. */
 export const checkScrapeRound = (source: ScrapeSourceInfo, round: ScrapeRound): readonly Finding[] => {
   if (round.kind === 'unlisted') return [buildPodListFailedFinding(source, round)];
-  if (round.pods === 0) {
-    return [createFinding('scrape-unreachable', source.name, round.unknown[0] ?? `Found none of ${source.whose}.`)];
+  if (round.podCount === 0) {
+    return [
+      createFinding(
+        'scrape-unreachable',
+        source.name,
+        round.endpointErrors[0] ?? `Found none of ${source.podsDescription}.`,
+      ),
+    ];
   }
   if (round.readings.length === 0) return [buildNoPodRespondedFinding(source, round)];
   return [
@@ -38,7 +44,7 @@ const buildPodListFailedFinding = (
   source: ScrapeSourceInfo,
   { problem }: ScrapeRound & { readonly kind: 'unlisted' },
 ): Finding => {
-  const message = `Could not find ${source.whose}: ${problem.message}.`;
+  const message = `Could not find ${source.podsDescription}: ${problem.message}.`;
   if (problem.kind === 'forbidden' || problem.kind === 'unauthorised') {
     const advice = 'Grant `list` on `pods`. With `scrape-router`, also grant `get` on `services`.';
     return createFinding('scrape-forbidden', source.name, message, advice);
@@ -46,8 +52,11 @@ const buildPodListFailedFinding = (
   return createFinding('scrape-unreachable', source.name, message);
 };
 
-const buildNoPodRespondedFinding = (source: ScrapeSourceInfo, { silent, postponed }: CompletedRound): Finding => {
-  const forbiddenPod = silent.find(({ problem }) => problem.kind === 'forbidden');
+const buildNoPodRespondedFinding = (
+  source: ScrapeSourceInfo,
+  { failedPods, postponedCount }: CompletedRound,
+): Finding => {
+  const forbiddenPod = failedPods.find(({ problem }) => problem.kind === 'forbidden');
   if (forbiddenPod !== undefined)
     return createFinding(
       'scrape-forbidden',
@@ -56,41 +65,46 @@ const buildNoPodRespondedFinding = (source: ScrapeSourceInfo, { silent, postpone
       'Grant `get` on `pods/proxy`, or use a runner that can reach pod IPs.',
     );
   const message =
-    silent.length === 0 ? `${postponed} pods have not been scraped yet.` : `Got ${describeUnresponsivePods(silent)}.`;
+    failedPods.length === 0
+      ? `${postponedCount} pods have not been scraped yet.`
+      : `Got ${describeUnresponsivePods(failedPods)}.`;
   return createFinding('scrape-unreachable', source.name, message, 'Check the metrics port and path.');
 };
 
 const checkPodsHaveMetricsEndpoint = (
   source: ScrapeSourceInfo,
-  { unknown, pods }: CompletedRound,
+  { endpointErrors, podCount }: CompletedRound,
 ): readonly Finding[] => {
-  const [firstError] = unknown;
+  const [firstError] = endpointErrors;
   if (firstError === undefined) return [];
-  const message = `${unknown.length} of ${unknown.length + pods} pods cannot be scraped. ${firstError}`;
+  const message = `${endpointErrors.length} of ${endpointErrors.length + podCount} pods cannot be scraped. ${firstError}`;
   return [createFinding('scrape-partial', source.name, message)];
 };
 
-const checkAllPodsResponded = (source: ScrapeSourceInfo, { silent, readings }: CompletedRound): readonly Finding[] => {
-  const [first] = silent;
+const checkAllPodsResponded = (
+  source: ScrapeSourceInfo,
+  { failedPods, readings }: CompletedRound,
+): readonly Finding[] => {
+  const [first] = failedPods;
   if (first === undefined) return [];
-  const message = `${silent.length} of ${silent.length + readings.length} scraped pods did not respond. ${first.pod}: ${first.problem.message}.`;
+  const message = `${failedPods.length} of ${failedPods.length + readings.length} scraped pods did not respond. ${first.pod}: ${first.problem.message}.`;
   return [createFinding('scrape-partial', source.name, message, 'Their requests are not included in the analysis.')];
 };
 
 /** Large responses are reported only once, in pre-flight, although they may still grow during the rollout. */
 const checkResponsesFitByteBudget = (
   source: ScrapeSourceInfo,
-  { readings, pods }: CompletedRound,
+  { readings, podCount }: CompletedRound,
 ): readonly Finding[] => {
   const meanBytes = readings.reduce((total, reading) => total + reading.bytes, 0) / readings.length;
-  const podsPerRound = Math.min(pods, MAX_PODS_PER_ROUND);
+  const podsPerRound = Math.min(podCount, MAX_PODS_PER_ROUND);
   if (meanBytes * podsPerRound <= source.bytesPerSecond) return [];
   const podsWithinBudget = Math.max(1, Math.floor(source.bytesPerSecond / meanBytes));
   return [
     createFinding(
       'scrape-large-response',
       source.name,
-      `Each pod exposes about ${Math.round(meanBytes / 1024)} KiB of metrics, so only ${podsWithinBudget} of ${pods} pods are scraped each second, in rotation.`,
+      `Each pod exposes about ${Math.round(meanBytes / 1024)} KiB of metrics, so only ${podsWithinBudget} of ${podCount} pods are scraped each second, in rotation.`,
       'Use a metrics path with fewer series to scrape faster.',
     ),
   ];

@@ -36,7 +36,7 @@ const getRequiredSelector = (query: CounterQuery): { readonly key: string; reado
 export interface MetricDiscovery {
   readonly metric: string;
   /** True if the scraped pods expose series for the metric's selector. */
-  readonly has: boolean;
+  readonly isExposed: boolean;
   readonly findings: readonly Finding[];
   /** Informational findings that only the plan shows. */
   readonly notices?: readonly Finding[];
@@ -52,17 +52,18 @@ export const discoverMetricOnPods = async (
   const selectorTexts = query.kind === 'latency' ? [query.histogram] : [query.requests, query.failures];
   const invalidSelector = selectorTexts.map(selectors).find((selector) => !selector.ok);
   if (invalidSelector !== undefined)
-    return { metric, has: false, findings: [buildInvalidQueryFinding(query, invalidSelector.problem)] };
+    return { metric, isExposed: false, findings: [buildInvalidQueryFinding(query, invalidSelector.problem)] };
   // A failed scrape is reported once for the pods, not once for each metric.
-  if (round?.kind !== 'read' || round.readings.length === 0) return { metric, has: false, findings: [] };
+  if (round?.kind !== 'read' || round.readings.length === 0) return { metric, isExposed: false, findings: [] };
   const selector = selectors(getRequiredSelector(query).text);
-  if (!selector.ok) return { metric, has: false, findings: [] };
-  const has = round.readings.some((reading) => listMatchingScrapedSeries(selector.value, reading).length > 0);
-  if (!has) return { metric, has, findings: [buildScrapeNoDataFinding(query, selector.value, round.readings)] };
+  if (!selector.ok) return { metric, isExposed: false, findings: [] };
+  const isExposed = round.readings.some((reading) => listMatchingScrapedSeries(selector.value, reading).length > 0);
+  if (!isExposed)
+    return { metric, isExposed, findings: [buildScrapeNoDataFinding(query, selector.value, round.readings)] };
   const { findings, notices } = await checkEmptyFailuresSelector(query, selector.value, round.readings, selectors);
   return {
     metric,
-    has,
+    isExposed,
     findings: [...checkGaugesUsedAsCounters(query, createGaugeDetector(round.readings)), ...findings],
     notices,
   };

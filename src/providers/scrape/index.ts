@@ -48,8 +48,8 @@ export const createAppPodScraper = (options: ScrapeOptions & { readonly spec: Sc
   return createPodScraper({
     ...options,
     name: 'scrape',
-    whose: 'the stable pods',
-    podsOf: ({ pods }) => ({ key: toCacheKey(pods), list: (signal) => cluster.list(pods, signal) }),
+    podsDescription: 'the stable pods',
+    getPodSet: ({ pods }) => ({ key: toCacheKey(pods), list: (signal) => cluster.list(pods, signal) }),
     bytesPerSecond: bytesPerSecond / 2,
   });
 };
@@ -65,8 +65,8 @@ export const createRouterPodScraper = (options: ScrapeOptions & { readonly spec:
     ...options,
     spec: { kind: 'port', port: spec.port, path: spec.path },
     name: 'scrape-router',
-    whose: `the pods behind Service ${spec.namespace}/${spec.service}`,
-    podsOf: () => pods,
+    podsDescription: `the pods behind Service ${spec.namespace}/${spec.service}`,
+    getPodSet: () => pods,
     bytesPerSecond,
   });
 };
@@ -104,12 +104,12 @@ interface PodSourceOptions {
   /** The name of the input that configured this scraper, as findings show it. */
   readonly name: 'scrape' | 'scrape-router';
   /** Describes the scraped pods in messages, such as `the stable pods`. */
-  readonly whose: string;
+  readonly podsDescription: string;
   readonly spec: ScrapeEndpointSpec;
   /**
    * Returns the set of pods to scrape for a query. Queries with the same key share one pod list and one scrape round.
    */
-  readonly podsOf: (query: BoundQuery) => PodSet;
+  readonly getPodSet: (query: BoundQuery) => PodSet;
   /** The bandwidth limit for each set of pods. */
   readonly bytesPerSecond: number;
   /** The minimum time between two scrape rounds. Defaults to just under a second. */
@@ -132,7 +132,7 @@ export interface PodSource extends MetricsProvider {
 
 interface ScrapeDiscovery extends Pick<ProviderCheckResult, 'scrapeIntervalMs'> {
   /** Findings about the pods themselves, independent of any query. */
-  readonly about: readonly Finding[];
+  readonly podFindings: readonly Finding[];
   /** The discovery result for each queried metric. */
   readonly metrics: readonly MetricDiscovery[];
 }
@@ -148,7 +148,7 @@ const createPodScraper = (options: PodSourceOptions): PodSource => {
   const counters = createScrapedCounterTracker(selectors);
   const roundsByPodSet = new Map<string, ScrapeScheduler>();
   const fetchRound = (query: BoundQuery, signal: AbortSignal): Promise<ScrapeRound> => {
-    const { key, list } = options.podsOf(query);
+    const { key, list } = options.getPodSet(query);
     const rounds =
       roundsByPodSet.get(key) ??
       createScrapeScheduler({ ...options, list, reader, budget: createScrapeByteBudget(clock, bytesPerSecond) });
@@ -161,12 +161,12 @@ const createPodScraper = (options: PodSourceOptions): PodSource => {
     );
     const distinctRounds = [...new Set(rounds)].filter((round) => round !== null);
     return {
-      about: distinctRounds.flatMap((round) => checkScrapeRound(options, round)),
+      podFindings: distinctRounds.flatMap((round) => checkScrapeRound(options, round)),
       metrics: await Promise.all(
         queries.map((query, index) =>
           isCounterQuery(query)
             ? discoverMetricOnPods(query, rounds[index] ?? null, selectors)
-            : { metric: query.metric, has: false, findings: [buildNeedsPrometheusFinding(query)] },
+            : { metric: query.metric, isExposed: false, findings: [buildNeedsPrometheusFinding(query)] },
         ),
       ),
       scrapeIntervalMs: computePodScrapeInterval(distinctRounds),
@@ -175,8 +175,8 @@ const createPodScraper = (options: PodSourceOptions): PodSource => {
   return {
     discover,
     check: async (queries, signal) => {
-      const { about, metrics, scrapeIntervalMs } = await discover(queries, signal);
-      const findings = [...about, ...metrics.flatMap((discovery) => discovery.findings)];
+      const { podFindings, metrics, scrapeIntervalMs } = await discover(queries, signal);
+      const findings = [...podFindings, ...metrics.flatMap((discovery) => discovery.findings)];
       const notices = metrics.flatMap((discovery) => discovery.notices ?? []);
       return { findings, notices, scrapeIntervalMs, paceMs: SCRAPE_ROUND_INTERVAL_MS };
     },
@@ -199,12 +199,15 @@ const buildSampleFromRound = (counters: ScrapedCounterTracker, query: CounterQue
     createErrorSample(query, { code: 'metrics-unreachable', message, retryAfterMs });
   if (round.kind === 'unlisted') return toErrorSample(`the pods could not be listed: ${round.problem.message}`);
   if (round.readings.length > 0) return counters.sample(query, round.readings);
-  const { silent, unknown, postponed } = round;
-  const retryDelays = silent.flatMap(({ problem }) => problem.retryAfterMs ?? []);
-  if (silent.length > 0)
-    return toErrorSample(describeUnresponsivePods(silent), retryDelays.length === 0 ? null : Math.max(...retryDelays));
-  if (postponed > 0) return createNoDataSample(query, 'stale');
-  return unknown[0] === undefined ? createNoDataSample(query, 'empty') : toErrorSample(unknown[0]);
+  const { failedPods, endpointErrors, postponedCount } = round;
+  const retryDelays = failedPods.flatMap(({ problem }) => problem.retryAfterMs ?? []);
+  if (failedPods.length > 0)
+    return toErrorSample(
+      describeUnresponsivePods(failedPods),
+      retryDelays.length === 0 ? null : Math.max(...retryDelays),
+    );
+  if (postponedCount > 0) return createNoDataSample(query, 'stale');
+  return endpointErrors[0] === undefined ? createNoDataSample(query, 'empty') : toErrorSample(endpointErrors[0]);
 };
 
 const NEEDS_PROMETHEUS_MESSAGE =

@@ -35,7 +35,7 @@ export interface PodReader {
   /** Scrapes one pod. The promise never rejects. */
   read(endpoint: PodMetricsEndpoint, signal: AbortSignal): Promise<PodScrapeResult>;
   /** Returns how pods are reached, by IP or through the API server's proxy. Returns null until a pod has responded. */
-  way(): PodAccessMode | null;
+  getAccessMode(): PodAccessMode | null;
 }
 
 export interface PodReaderOptions {
@@ -52,7 +52,7 @@ export interface PodReaderOptions {
 export const createPodReader = ({ http, cluster }: PodReaderOptions): PodReader => {
   if (http === null)
     return {
-      way: () => 'proxied',
+      getAccessMode: () => 'proxied',
       read: (endpoint, signal) => scrapeThroughApiProxy(cluster, endpoint, FIRST_TIMEOUT_MS.proxied, signal),
     };
   let accessMode: PodAccessMode | null = null;
@@ -73,7 +73,7 @@ export const createPodReader = ({ http, cluster }: PodReaderOptions): PodReader 
     return proxiedResult;
   };
   return {
-    way: () => accessMode,
+    getAccessMode: () => accessMode,
     read: async (endpoint, signal) => {
       if (accessMode === null) return scrapeBothWays(endpoint, signal);
       if (accessMode === 'direct') {

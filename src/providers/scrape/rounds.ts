@@ -42,13 +42,13 @@ export type ScrapeRound =
       readonly kind: 'read';
       readonly readings: readonly PodScrape[];
       /** The pods whose scrape failed, each with its error. */
-      readonly silent: readonly FailedPodScrape[];
+      readonly failedPods: readonly FailedPodScrape[];
       /** An error sentence for each pod whose metrics endpoint could not be determined. */
-      readonly unknown: readonly string[];
+      readonly endpointErrors: readonly string[];
       /** The number of running pods that have a known metrics endpoint. */
-      readonly pods: number;
+      readonly podCount: number;
       /** The number of pods that were deferred to a later round because the byte budget was used up. */
-      readonly postponed: number;
+      readonly postponedCount: number;
     };
 
 export interface ScrapeScheduler {
@@ -71,12 +71,12 @@ interface PodScrapeState {
   /**
    * The pod's position in the scrape order, where higher means more recent. It is 0 if the pod has never been scraped.
    */
-  readonly number: number;
+  readonly sequence: number;
   readonly readAt: Ms;
   readonly bytes: number;
 }
 
-const NEVER_SCRAPED: PodScrapeState = { number: 0, readAt: 0, bytes: DEFAULT_RESPONSE_BYTES };
+const NEVER_SCRAPED: PodScrapeState = { sequence: 0, readAt: 0, bytes: DEFAULT_RESPONSE_BYTES };
 
 export const createScrapeScheduler = (options: ScrapeSchedulerOptions): ScrapeScheduler => {
   const stateByPod = new Map<string, PodScrapeState>();
@@ -92,12 +92,12 @@ export const createScrapeScheduler = (options: ScrapeSchedulerOptions): ScrapeSc
       .map((pod) => resolvePodMetricsEndpoint(pod, options.spec));
     const endpoints = endpointResults.filter((result) => result.ok).map(({ value }) => value);
     forgetRemovedPods(stateByPod, endpoints);
-    const unknown = endpointResults.filter((result) => !result.ok).map((result) => result.problem);
+    const endpointErrors = endpointResults.filter((result) => !result.ok).map((result) => result.problem);
     return {
       kind: 'read',
       ...(await scrapeLongestWaitingPods(options, stateByPod, endpoints, signal)),
-      unknown,
-      pods: endpoints.length,
+      endpointErrors,
+      podCount: endpoints.length,
     };
   };
   return {
@@ -148,32 +148,34 @@ const scrapeLongestWaitingPods = async (
   stateByPod: Map<string, PodScrapeState>,
   endpoints: readonly PodMetricsEndpoint[],
   signal: AbortSignal,
-): Promise<Pick<ScrapeRound & { kind: 'read' }, 'readings' | 'silent' | 'postponed'>> => {
+): Promise<Pick<ScrapeRound & { kind: 'read' }, 'readings' | 'failedPods' | 'postponedCount'>> => {
   const getState = ({ id }: PodMetricsEndpoint): PodScrapeState => stateByPod.get(id) ?? NEVER_SCRAPED;
-  const waiting = endpoints.toSorted((a, b) => getState(a).number - getState(b).number).slice(0, MAX_PODS_PER_ROUND);
+  const waiting = endpoints
+    .toSorted((a, b) => getState(a).sequence - getState(b).sequence)
+    .slice(0, MAX_PODS_PER_ROUND);
   const withinBudget = waiting.filter((endpoint) => budget.take(getState(endpoint).bytes));
   const scrapePod = async (endpoint: PodMetricsEndpoint): Promise<Result<PodScrape, FailedPodScrape>> => {
     const previousState = getState(endpoint);
-    const number = Math.max(0, ...[...stateByPod.values()].map((state) => state.number)) + 1;
-    stateByPod.set(endpoint.id, { ...previousState, number });
+    const sequence = Math.max(0, ...[...stateByPod.values()].map((state) => state.sequence)) + 1;
+    stateByPod.set(endpoint.id, { ...previousState, sequence });
     const result = await reader.read(endpoint, signal);
     budget.settle(previousState.bytes, result.bytes);
-    if (result.bytes > 0) stateByPod.set(endpoint.id, { ...previousState, number, bytes: result.bytes });
+    if (result.bytes > 0) stateByPod.set(endpoint.id, { ...previousState, sequence, bytes: result.bytes });
     if (result.kind === 'problem') return problem({ pod: endpoint.pod, problem: result.problem });
     // Two scrapes of a pod must never have the same timestamp, even if the clock stalls or goes backwards.
     const at = Math.max(clock.now(), previousState.readAt + 1);
-    stateByPod.set(endpoint.id, { number, readAt: at, bytes: result.bytes });
+    stateByPod.set(endpoint.id, { sequence, readAt: at, bytes: result.bytes });
     return ok({ endpoint, at, bytes: result.bytes, series: result.series });
   };
   // A single pod is scraped first to choose between direct and proxied access. Trying both on every pod would double
   // the load.
-  const probePods = reader.way() === null ? withinBudget.slice(0, 1) : [];
+  const probePods = reader.getAccessMode() === null ? withinBudget.slice(0, 1) : [];
   const results = await Promise.all(probePods.map(scrapePod));
   results.push(...(await Promise.all(withinBudget.slice(probePods.length).map(scrapePod))));
   return {
     readings: results.filter((result) => result.ok).map(({ value }) => value),
-    silent: results.filter((result) => !result.ok).map((result) => result.problem),
-    postponed: waiting.length - withinBudget.length,
+    failedPods: results.filter((result) => !result.ok).map((result) => result.problem),
+    postponedCount: waiting.length - withinBudget.length,
   };
 };
 
@@ -182,7 +184,7 @@ export const computePodScrapeInterval = (rounds: readonly ScrapeRound[]): Ms | n
   const intervals: Ms[] = [];
   for (const round of rounds) {
     if (round.kind !== 'read' || round.readings.length === 0) continue;
-    intervals.push(SCRAPE_ROUND_INTERVAL_MS * Math.ceil(round.pods / MAX_PODS_PER_ROUND));
+    intervals.push(SCRAPE_ROUND_INTERVAL_MS * Math.ceil(round.podCount / MAX_PODS_PER_ROUND));
   }
   return intervals.length === 0 ? null : Math.max(...intervals);
 };

@@ -4,10 +4,10 @@ import { type Ms, problem, type Result } from '../../util/units.ts';
 
 // Helper functions shared by the metrics vendor adapters.
 
-export const createPartialResponseError = (words: string): Result<never, ProviderQueryError> =>
-  problem({ kind: 'partial', words });
-export const createInvalidQueryError = (words: string): Result<never, ProviderQueryError> =>
-  problem({ kind: 'invalid', words });
+export const createPartialResponseError = (message: string): Result<never, ProviderQueryError> =>
+  problem({ kind: 'partial', message });
+export const createInvalidQueryError = (message: string): Result<never, ProviderQueryError> =>
+  problem({ kind: 'invalid', message });
 
 /**
  * Data points must not be coarser than a bucket. A point that spans several buckets would be counted in just one of

@@ -86,7 +86,7 @@ export const azureMonitorVendor: CountProvider = {
       ? 'must end in one aggregation without `by`, such as `| summarize percentile(DurationMs, 99)`'
       : null;
   },
-  ask: ({ queries, from, to, bucketMs, settings: { workspace, pod } }) => {
+  buildRequest: ({ queries, from, to, bucketMs, settings: { workspace, pod } }) => {
     const tables = queries.map(
       (query, index) =>
         `(${buildKustoQuery(query, bucketMs / 1000, pod)} | project Query_ = ${index}, Pod_, Bucket_, Value_ = todouble(Value_))`,
@@ -97,7 +97,7 @@ export const azureMonitorVendor: CountProvider = {
       body: toJsonRequestBody({ query, timespan: `${toIsoTimestamp(from)}/${toIsoTimestamp(to)}` }),
     };
   },
-  read: (body) => {
+  parseResponse: (body) => {
     const {
       error,
       tables: [{ rows }],

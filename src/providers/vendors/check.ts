@@ -17,8 +17,8 @@ import { EMPTY_TOTALS, sumPointsByBucket } from './totals.ts';
 
 const PREFLIGHT_RANGE_MS: Ms = 15 * 60_000;
 
-const isQueryRejected = ({ answer }: VendorPollResult): boolean =>
-  !answer.ok && answer.problem.code !== 'metrics-unreachable';
+const isQueryRejected = ({ points }: VendorPollResult): boolean =>
+  !points.ok && points.problem.code !== 'metrics-unreachable';
 
 export const checkVendorQueries = async (
   options: VendorProviderOptions,
@@ -58,10 +58,10 @@ const checkVendorPollResult = (
   result: VendorPollResult,
   span: PollTimeRange,
 ): readonly Finding[] => {
-  const { query, answer } = result;
+  const { query, points } = result;
   const where = formatQueryLocation(query);
-  if (!answer.ok) {
-    const { code, message } = answer.problem;
+  if (!points.ok) {
+    const { code, message } = points.problem;
     const [rule, advice] = selectRuleAndAdvice(code, vendor.title);
     return [
       createFinding(rule, rule === 'metrics-provider-unreachable' ? 'store' : where, `${message}.`, advice, { code }),
@@ -89,7 +89,7 @@ const checkVendorPollResult = (
       ),
     ];
   }
-  const warnings = query.kind === 'measured' ? [] : detectSuspiciousCounts(answer.value, span, spec.bucketMs);
+  const warnings = query.kind === 'measured' ? [] : detectSuspiciousCounts(points.value, span, spec.bucketMs);
   return warnings.map(([rule, message, advice]) => createFinding(rule, where, message, advice));
 };
 

@@ -219,7 +219,7 @@ export const cloudWatchVendor: CountProvider = {
     if (allQueries.some((query) => parseCloudWatchQuery(query).isDifference)) return null;
     return `\`HTTPCode_Target_5XX_Count\` misses the 502 and 504 that the ALB returns when a pod hangs or drops the connection. Add a metric whose \`failures\` counts \`${ALB_UNANSWERED_EXPRESSION}\``;
   },
-  ask: (range) => ({
+  buildRequest: (range) => ({
     path: '/',
     headers: [['X-Amz-Target', 'GraniteServiceVersion20100801.GetMetricData']],
     body: toJsonRequestBody(
@@ -234,11 +234,11 @@ export const cloudWatchVendor: CountProvider = {
       'application/x-amz-json-1.0',
     ),
   }),
-  read: (body, range) => {
+  parseResponse: (body, range) => {
     const { NextToken, Messages, MetricDataResults: results } = buildResponseSchema().parse(JSON.parse(body));
     const [message] = [...(Messages ?? []), ...results.flatMap((result) => result.Messages ?? [])];
     const status = results.find(({ StatusCode }) => StatusCode !== 'Complete')?.StatusCode;
-    if (status === 'Forbidden') return problem({ kind: 'denied', words: message?.Value ?? status });
+    if (status === 'Forbidden') return problem({ kind: 'denied', message: message?.Value ?? status });
     const partialReason = message?.Value ?? status;
     if (partialReason !== undefined || NextToken)
       return createPartialResponseError(partialReason ?? 'the result has more pages');

@@ -75,7 +75,7 @@ export const datadogVendor: CountProvider = {
       ? null
       : 'must be one metric without `by` or functions, such as `sum:shop.requests{kube_deployment:{{deployment}}}`';
   },
-  ask: ({ queries, from, to, bucketMs, settings: { pod } }) => ({
+  buildRequest: ({ queries, from, to, bucketMs, settings: { pod } }) => ({
     path: '/api/v1/query',
     parameters: [
       ['from', from / 1000],
@@ -83,7 +83,7 @@ export const datadogVendor: CountProvider = {
       ['query', queries.map((query) => buildDatadogQuery(query, bucketMs / 1000, pod)).join(',')],
     ],
   }),
-  read: (body, { bucketMs, settings: { pod } }) => {
+  parseResponse: (body, { bucketMs, settings: { pod } }) => {
     const { status, error, series } = buildResponseSchema().parse(JSON.parse(body));
     if (status !== 'ok' || error) return createInvalidQueryError(error || status);
     const coarseSeries = series?.find(({ interval }) => (interval ?? 0) * 1000 > bucketMs);

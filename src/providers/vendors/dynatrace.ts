@@ -69,8 +69,8 @@ const buildErrorBodySchema = () => z.object({ error: z.object({ message: z.strin
 /** A wrong URL also returns HTTP 404, but its message does not mention a metric key. */
 const parseMetricNotFoundError = (body: string): ProviderQueryError | null => {
   try {
-    const words = buildErrorBodySchema().parse(JSON.parse(body)).error.message;
-    return /(?<![/\w])metric\b/i.test(words) ? { kind: 'not-found', words } : null;
+    const message = buildErrorBodySchema().parse(JSON.parse(body)).error.message;
+    return /(?<![/\w])metric\b/i.test(message) ? { kind: 'not-found', message } : null;
   } catch {
     return null;
   }
@@ -101,7 +101,7 @@ export const dynatraceVendor: CountProvider = {
       ? 'remove `:fold`, `:last` and `:timeshift`. The analysis needs every bucket with its original timestamp'
       : null;
   },
-  ask: ({ queries, from, to, bucketMs }) => ({
+  buildRequest: ({ queries, from, to, bucketMs }) => ({
     path: '/api/v2/metrics/query',
     parameters: [
       ['metricSelector', queries.map(({ text }) => text).join(',')],
@@ -110,8 +110,8 @@ export const dynatraceVendor: CountProvider = {
       ['to', to],
     ],
   }),
-  refusalOf: (status, body) => (status === 404 ? parseMetricNotFoundError(body) : null),
-  read: (body, { queries, bucketMs, settings: { pod = '' } }) => {
+  parseErrorResponse: (status, body) => (status === 404 ? parseMetricNotFoundError(body) : null),
+  parseResponse: (body, { queries, bucketMs, settings: { pod = '' } }) => {
     const parsed = buildResponseSchema().parse(JSON.parse(body));
     const { nextPageKey, result } = parsed;
     const warning = findBlockingWarning(parsed);

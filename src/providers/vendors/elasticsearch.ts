@@ -123,7 +123,7 @@ export const elasticsearchVendor: CountProvider = {
     /\s(?:and|or|not)\s/.test(blankLuceneLiterals(text))
       ? 'Lucene treats lower-case `and`, `or` and `not` as search terms, so the query may match nothing. Use `AND`, `OR` and `NOT`'
       : null,
-  ask: (range) => {
+  buildRequest: (range) => {
     const path = `/${range.settings['index']}/_search`;
     const body = toJsonRequestBody(buildSearchRequestBody(range));
     if (!range.isProxied) return { path, body };
@@ -135,7 +135,7 @@ export const elasticsearchVendor: CountProvider = {
       ],
     };
   },
-  read: (body, { queries }) => {
+  parseResponse: (body, { queries }) => {
     const {
       timed_out: isTimedOut,
       _shards: shards,

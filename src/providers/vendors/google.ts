@@ -65,7 +65,7 @@ export const googleMonitoringVendor: CountProvider = {
       ? null
       : 'must be an aligner, reducer and filter, such as `ALIGN_DELTA REDUCE_PERCENTILE_99 metric.type = "…"`';
   },
-  ask: ({ queries: [query], from, to, bucketMs, settings: { project, pod } }) => {
+  buildRequest: ({ queries: [query], from, to, bucketMs, settings: { project, pod } }) => {
     const text = query?.text ?? '';
     const [, aligner = 'ALIGN_DELTA', reducer = 'REDUCE_SUM', filter = text] = ALIGNER_REDUCER_FILTER.exec(text) ?? [];
     const parameters: [name: string, value: string][] = [
@@ -79,7 +79,7 @@ export const googleMonitoringVendor: CountProvider = {
     if (pod && query?.use === 'count') parameters.push(['aggregation.groupByFields', pod]);
     return { path: `/v3/projects/${project}/timeSeries`, parameters };
   },
-  read: (body, { settings: { pod = '' } }) => {
+  parseResponse: (body, { settings: { pod = '' } }) => {
     const {
       timeSeries,
       nextPageToken,

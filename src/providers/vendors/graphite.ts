@@ -50,7 +50,7 @@ export const graphiteVendor: CountProvider = {
   settings: { pod: definePodNameSetting('2') },
   inCluster: true,
   perRequest: 12,
-  ask: ({ queries, from, to, bucketMs, settings: { pod } }) => ({
+  buildRequest: ({ queries, from, to, bucketMs, settings: { pod } }) => ({
     path: '/render',
     parameters: [
       ...queries.map(
@@ -64,7 +64,7 @@ export const graphiteVendor: CountProvider = {
       ['noCache', 'true'],
     ],
   }),
-  read: (body, { bucketMs }) => {
+  parseResponse: (body, { bucketMs }) => {
     const series = buildResponseSchema().parse(JSON.parse(body));
     for (const { datapoints } of series) {
       const [first, second] = datapoints;

@@ -69,7 +69,7 @@ export const influxDbVendor: CountProvider = {
       ? 'remove time conditions, `GROUP BY`, `LIMIT` and subqueries. The time range and buckets are added automatically'
       : null;
   },
-  ask: (range) => ({
+  buildRequest: (range) => ({
     path: '/query',
     parameters: [
       ['db', range.settings['database'] ?? ''],
@@ -77,7 +77,7 @@ export const influxDbVendor: CountProvider = {
       ['q', range.queries.map((query) => buildInfluxQlStatement(query, range)).join(';')],
     ],
   }),
-  read: (body, { queries, settings: { pod = '' } }) => {
+  parseResponse: (body, { queries, settings: { pod = '' } }) => {
     const { results } = buildResponseSchema().parse(JSON.parse(body));
     const error = results.find((result) => result.error !== undefined)?.error;
     // When a request has several statements, InfluxDB 1.6.7 reports only "not executed", whatever stopped the first

@@ -57,7 +57,7 @@ export const lokiVendor: CountProvider = {
       ? null
       : 'must return raw log lines, such as `{pod=~"{{pods}}"} | json | status >= 500`. The action counts them';
   },
-  ask: ({ queries, from, to, bucketMs, settings: { pod } }) => {
+  buildRequest: ({ queries, from, to, bucketMs, settings: { pod } }) => {
     const step = `${bucketMs / 1000}s`;
     const expressions = queries.map(({ text, use }, index) => {
       // Lines with parser errors are filtered out, because a single such line would fail the whole Loki query.
@@ -75,11 +75,11 @@ export const lokiVendor: CountProvider = {
       ],
     };
   },
-  refusalOf: (status, body) =>
+  parseErrorResponse: (status, body) =>
     status === 401 && body.includes('no org id')
-      ? { kind: 'denied', words: 'no org id. Add `X-Scope-OrgID: TENANT` to `store-headers`' }
+      ? { kind: 'denied', message: 'no org id. Add `X-Scope-OrgID: TENANT` to `store-headers`' }
       : null,
-  read: (body, { settings: { pod = '' } }) => {
+  parseResponse: (body, { settings: { pod = '' } }) => {
     const { warnings, data } = buildResponseSchema().parse(JSON.parse(body));
     const warning = warnings?.find((text) => !HARMLESS_WARNING.test(text));
     if (warning !== undefined) return createPartialResponseError(warning);

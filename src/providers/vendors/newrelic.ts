@@ -87,7 +87,7 @@ export const newRelicVendor: CountProvider = {
     /\bcount\(\s*`?apm\.service\.error\.count\b/i.test(text) && /(?<![\w.])service\.name\b/.test(text)
       ? 'for an OpenTelemetry service, New Relic reads errors with `sum(apm.service.error.count)`. `count` may give a different number'
       : null,
-  ask: ({ queries, from, to, bucketMs, settings: { account, pod } }) => {
+  buildRequest: ({ queries, from, to, bucketMs, settings: { account, pod } }) => {
     const fields = queries.map(({ text, use }, index) => {
       const facet = pod && use === 'count' ? `FACET \`${pod}\` LIMIT MAX ` : '';
       const nrql = `${text}\n${facet}SINCE ${from} UNTIL ${to} TIMESERIES ${bucketMs / 1000} seconds`;
@@ -98,14 +98,14 @@ export const newRelicVendor: CountProvider = {
       body: toJsonRequestBody({ query: `{ actor { account(id: ${account}) { ${fields.join(' ')} } } }` }),
     };
   },
-  read: (body, { queries, bucketMs }) => {
+  parseResponse: (body, { queries, bucketMs }) => {
     const { errors: [error] = [], data } = buildResponseSchema().parse(JSON.parse(body));
     if (error !== undefined) {
       const { message, extensions } = error;
       const kind = ERROR_CLASSES.get(extensions?.error_code ?? '') ?? ERROR_CLASSES.get(extensions?.errorClass ?? '');
       return problem({
         kind: kind ?? (/syntax|unknown function/i.test(message) ? 'invalid' : 'partial'),
-        words: message,
+        message,
       });
     }
     const results = queries.map((_, index) => data?.actor?.account?.[formatQueryId(index)]?.results);

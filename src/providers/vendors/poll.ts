@@ -22,7 +22,7 @@ export type PointsByRole = Readonly<Record<QueryRole, readonly VendorPoint[]>>;
 
 export interface VendorPollResult {
   readonly query: BoundQuery;
-  readonly answer: Result<PointsByRole, ProviderProblem>;
+  readonly points: Result<PointsByRole, ProviderProblem>;
 }
 
 export interface PollTimeRange {
@@ -32,7 +32,7 @@ export interface PollTimeRange {
 
 interface SubQuery extends ProviderQuery {
   readonly written: string;
-  readonly side: QueryRole;
+  readonly role: QueryRole;
 }
 
 const listQueryTextsByRole = (query: BoundQuery): readonly (readonly [QueryRole, string])[] => {
@@ -62,17 +62,17 @@ const bindVendorSubQueries = async (
     : ok([]);
   if (!targetGroups.ok) return createInvalidQueryProblem(targetGroups.problem);
   const parts: SubQuery[] = [];
-  for (const [side, written] of texts) {
-    const role = { use: side === 'values' ? 'value' : 'count', isFailures: side === 'failures' } as const;
+  for (const [role, written] of texts) {
+    const usage = { use: role === 'values' ? 'value' : 'count', isFailures: role === 'failures' } as const;
     // The query is validated again because it may come from the saved state. More people can write that state than have
     // the provider's credentials.
-    const validationError = vendor.problemOf?.({ text: written, ...role }) ?? null;
+    const validationError = vendor.problemOf?.({ text: written, ...usage }) ?? null;
     if (validationError !== null) return createInvalidQueryProblem(validationError);
     for (const group of usesTargetGroup(written) ? targetGroups.value : ['']) {
       const values = { ...store.values, window: `${spec.bucketMs / 1000}s`, [TARGET_GROUP_PLACEHOLDER]: group };
       const boundText = bindProviderQuery(vendor.language, written, values);
       if (!boundText.ok) return createInvalidQueryProblem(boundText.problem);
-      parts.push({ side, ...role, written, text: boundText.value });
+      parts.push({ role, ...usage, written, text: boundText.value });
     }
   }
   return ok(parts);
@@ -83,16 +83,16 @@ type SubQueryResults = ReadonlyMap<SubQuery, Result<readonly VendorPoint[], Prov
 /**
  * A query fails as a whole if any of its parts fails, because requests without their failures would look like a pass.
  */
-const collectPointsByRole = (parts: readonly SubQuery[], results: SubQueryResults): VendorPollResult['answer'] => {
-  const sides: Record<QueryRole, readonly VendorPoint[]> = { requests: [], failures: [], values: [] };
+const collectPointsByRole = (parts: readonly SubQuery[], results: SubQueryResults): VendorPollResult['points'] => {
+  const pointsByRole: Record<QueryRole, readonly VendorPoint[]> = { requests: [], failures: [], values: [] };
   for (const part of parts) {
     const result = results.get(part) ?? createInvalidQueryProblem('the query was not sent');
     if (!result.ok) return result;
     if (part.use === 'count' && !result.value.every(({ value }) => value >= 0 && value <= Number.MAX_SAFE_INTEGER))
-      return createInvalidQueryProblem(`\`${part.side}\` returned a negative or non-numeric count`);
-    sides[part.side] = [...sides[part.side], ...result.value];
+      return createInvalidQueryProblem(`\`${part.role}\` returned a negative or non-numeric count`);
+    pointsByRole[part.role] = [...pointsByRole[part.role], ...result.value];
   }
-  return ok(sides);
+  return ok(pointsByRole);
 };
 
 /** Runs all queries for one time range in as few HTTP requests as possible. The promise never rejects. */
@@ -120,7 +120,7 @@ export const pollVendorQueries = async (
   const results: SubQueryResults = new Map((await Promise.all(batches.map((parts) => runBatch(parts)))).flat());
   return boundQueries.map(({ query, parts }) => ({
     query,
-    answer: parts.ok ? collectPointsByRole(parts.value, results) : parts,
+    points: parts.ok ? collectPointsByRole(parts.value, results) : parts,
   }));
 };
 

@@ -72,15 +72,15 @@ export const fetchVendorRows = async (
 ): Promise<RowsResult> => {
   const { vendor, spec } = options;
   const redact = createProviderSecretRedactor(spec);
-  const response = await sendVendorHttpRequest(options, vendor.ask(range), signal);
+  const response = await sendVendorHttpRequest(options, vendor.buildRequest(range), signal);
   if (response.kind === 'unreachable') return createProviderProblem('metrics-unreachable', redact(response.message));
   const formatErrorSuffix = (text: string): string => {
-    const words = extractResponseErrorText(JSON.stringify(redact(text)));
-    return words === null ? '' : `: ${words}`;
+    const errorText = extractResponseErrorText(JSON.stringify(redact(text)));
+    return errorText === null ? '' : `: ${errorText}`;
   };
   if (response.status >= 300 || response.status === 206) {
-    const vendorError = vendor.refusalOf?.(response.status, redact(response.body)) ?? null;
-    const detail = ` (${response.status})${formatErrorSuffix(vendorError?.words ?? extractVendorErrorReason(redact(response.body)))}`;
+    const vendorError = vendor.parseErrorResponse?.(response.status, redact(response.body)) ?? null;
+    const detail = ` (${response.status})${formatErrorSuffix(vendorError?.message ?? extractVendorErrorReason(redact(response.body)))}`;
     return vendorError === null
       ? classifyHttpError(vendor, response, detail)
       : toVendorProblem(vendor, vendorError.kind, detail);
@@ -92,7 +92,7 @@ export const fetchVendorRows = async (
       `the response is not from the ${vendor.title} API. Check \`store-url\``,
     );
   if (parsed.ok) return ok(parsed.value.filter(({ at }) => at >= range.from && at < range.to));
-  return toVendorProblem(vendor, parsed.problem.kind, formatErrorSuffix(parsed.problem.words));
+  return toVendorProblem(vendor, parsed.problem.kind, formatErrorSuffix(parsed.problem.message));
 };
 
 /** A row without a known query or a valid time could hold the failures, so the whole response is then discarded. */
@@ -100,11 +100,11 @@ const tryParseVendorResponse = (
   vendor: CountProvider,
   body: string,
   range: ProviderQueryRange,
-): ReturnType<CountProvider['read']> | null => {
+): ReturnType<CountProvider['parseResponse']> | null => {
   const hasQueryAndTime = ({ query, at }: BucketCountRow): boolean =>
     range.queries[query] !== undefined && Number.isFinite(at);
   try {
-    const parsed = vendor.read(body, range);
+    const parsed = vendor.parseResponse(body, range);
     return parsed.ok && !parsed.value.every(hasQueryAndTime) ? null : parsed;
   } catch {
     return null;

@@ -37,13 +37,17 @@ const sampleLatestBucketValue = (query: BoundQuery, values: readonly VendorPoint
  * Cuts off both requests and failures before the first provisional failure count. A running total cannot be lowered
  * later, and requests without their failures would look like a pass.
  */
-const dropProvisionalBuckets = (sides: PointsByRole, bucketMs: Ms): PointsByRole => {
-  const starts = sides.failures
+const dropProvisionalBuckets = (pointsByRole: PointsByRole, bucketMs: Ms): PointsByRole => {
+  const starts = pointsByRole.failures
     .filter(({ isProvisional }) => isProvisional)
     .map(({ at }) => getBucketStart({ bucketMs }, at));
   const end = Math.min(...starts);
   const isBefore = ({ at }: VendorPoint): boolean => at < end;
-  return { ...sides, requests: sides.requests.filter(isBefore), failures: sides.failures.filter(isBefore) };
+  return {
+    ...pointsByRole,
+    requests: pointsByRole.requests.filter(isBefore),
+    failures: pointsByRole.failures.filter(isBefore),
+  };
 };
 
 export interface SampleWithTotals {
@@ -53,15 +57,15 @@ export interface SampleWithTotals {
 
 /** Converts a poll result to a sample, and adds its counts to the previous running totals. */
 export const convertPollResultToSample = (
-  { query, answer }: VendorPollResult,
+  { query, points }: VendorPollResult,
   previousTotals: CumulativeTotals,
   bucketMs: Ms,
 ): SampleWithTotals => {
-  if (!answer.ok) return { sample: toErrorSampleWithoutRetry(query, answer.problem), totals: previousTotals };
+  if (!points.ok) return { sample: toErrorSampleWithoutRetry(query, points.problem), totals: previousTotals };
   if (query.kind === 'measured')
-    return { sample: sampleLatestBucketValue(query, answer.value.values, bucketMs), totals: previousTotals };
-  const totals = accumulateBucketCounts(previousTotals, dropProvisionalBuckets(answer.value, bucketMs), bucketMs);
+    return { sample: sampleLatestBucketValue(query, points.value.values, bucketMs), totals: previousTotals };
+  const totals = accumulateBucketCounts(previousTotals, dropProvisionalBuckets(points.value, bucketMs), bucketMs);
   if (totals.requests.size === 0) return { sample: createNoDataSample(query, 'empty'), totals };
-  const sides = { requests: toCumulativeSeries(totals.requests), failures: toCumulativeSeries(totals.failures) };
-  return { sample: { metric: query.metric, arm: query.arm, kind: 'counters', ...sides }, totals };
+  const series = { requests: toCumulativeSeries(totals.requests), failures: toCumulativeSeries(totals.failures) };
+  return { sample: { metric: query.metric, arm: query.arm, kind: 'counters', ...series }, totals };
 };

@@ -41,7 +41,7 @@ const isRawSeriesQuery = (query: BoundQuery): boolean =>
  */
 const createVendorSampler = (options: VendorProviderOptions): MetricsProvider['sample'] => {
   const { spec } = options;
-  const cache = new Map<string, SampleWithTotals & { readonly askedFor: Ms }>();
+  const cache = new Map<string, SampleWithTotals & { readonly queriedUntil: Ms }>();
   let backoff: (ProviderProblem & { readonly until: Ms }) | null = null;
   return async (queries, since, now, signal): Promise<readonly Sample[]> => {
     const activeBackoff = backoff;
@@ -49,7 +49,7 @@ const createVendorSampler = (options: VendorProviderOptions): MetricsProvider['s
       return queries.map((query) => toErrorSampleWithoutRetry(query, activeBackoff));
     const to = getLastCompleteBucketEnd(spec, now);
     const dueQueries = queries.filter(
-      (query) => !isRawSeriesQuery(query) && cache.get(getQueryCacheKey(query))?.askedFor !== to,
+      (query) => !isRawSeriesQuery(query) && cache.get(getQueryCacheKey(query))?.queriedUntil !== to,
     );
     const totalEnds = dueQueries.map(
       (query) => cache.get(getQueryCacheKey(query))?.totals.until ?? getLastCompleteBucketEnd(spec, since),
@@ -60,10 +60,10 @@ const createVendorSampler = (options: VendorProviderOptions): MetricsProvider['s
       const key = getQueryCacheKey(result.query);
       cache.set(key, {
         ...convertPollResultToSample(result, cache.get(key)?.totals ?? EMPTY_TOTALS, spec.bucketMs),
-        askedFor: to,
+        queriedUntil: to,
       });
-      if (!result.answer.ok && result.answer.problem.retryAfterMs !== null)
-        backoff = { ...result.answer.problem, until: now + result.answer.problem.retryAfterMs };
+      if (!result.points.ok && result.points.problem.retryAfterMs !== null)
+        backoff = { ...result.points.problem, until: now + result.points.problem.retryAfterMs };
     }
     return queries.map((query) => {
       if (isRawSeriesQuery(query)) return createNoDataSample(query, 'empty');

@@ -55,7 +55,7 @@ export const splunkObservabilityVendor: CountProvider = {
     use === 'value' || COUNTING_STREAM.test(text)
       ? null
       : `the stream may return a rate instead of a count; ${ROLLUP_ADVICE}`,
-  ask: ({ queries, from, to, bucketMs, settings: { pod } }) => {
+  buildRequest: ({ queries, from, to, bucketMs, settings: { pod } }) => {
     const sum = pod ? `.sum(by=['${pod}'], allow_missing=True)` : '.sum()';
     const lines = queries.map(
       ({ text, use }, index) => `(${text})${use === 'count' ? sum : ''}.publish('${formatQueryId(index)}')`,
@@ -71,7 +71,7 @@ export const splunkObservabilityVendor: CountProvider = {
       body: { type: 'text/plain', text: lines.join('\n') },
     };
   },
-  read: (body, { bucketMs, settings: { pod = '' } }) => {
+  parseResponse: (body, { bucketMs, settings: { pod = '' } }) => {
     const [error] = parseSignalFlowMessages(body, 'error', { errors: z.array(z.object({ code: z.string() })) });
     if (error !== undefined) return createInvalidQueryError(error.errors.map(({ code }) => code).join(', '));
     const isFinished = parseSignalFlowMessages(body, 'control-message', { event: z.string() }).some(

@@ -77,7 +77,7 @@ export const splunkVendor: CountProvider = {
       ? 'must return raw events, which the action counts. After `|`, only `search`, `where`, `regex`, `rex`, `eval`, `spath`, `fields` and `rename` are supported, without macros or subsearches'
       : null;
   },
-  ask: (range) => {
+  buildRequest: (range) => {
     const time = { earliest_time: `${range.from / 1000}`, latest_time: `${range.to / 1000}` };
     const form = new URLSearchParams({
       search: buildSplunkSearch(range),
@@ -91,7 +91,7 @@ export const splunkVendor: CountProvider = {
       body: { type: 'application/x-www-form-urlencoded', text: form.toString() },
     };
   },
-  read: (body) => {
+  parseResponse: (body) => {
     const { preview, messages, results } = buildResponseSchema().parse(JSON.parse(body));
     const problemMessage = messages.find(({ type }) => ['FATAL', 'ERROR', 'WARN'].includes(type));
     if (problemMessage?.type === 'FATAL') return createInvalidQueryError(problemMessage.text);

@@ -41,12 +41,14 @@ export const sumPointsByBucket = (points: readonly VendorPoint[], bucketMs: Ms):
  */
 export const accumulateBucketCounts = (
   previousTotals: CumulativeTotals,
-  sides: PointsByRole,
+  pointsByRole: PointsByRole,
   bucketMs: Ms,
 ): CumulativeTotals => {
   const keepPositive = (points: readonly VendorPoint[]): readonly VendorPoint[] =>
     points.filter(({ value }) => value > 0);
-  const starts = [...sumPointsByBucket(keepPositive([...sides.requests, ...sides.failures]), bucketMs).keys()];
+  const starts = [
+    ...sumPointsByBucket(keepPositive([...pointsByRole.requests, ...pointsByRole.failures]), bucketMs).keys(),
+  ];
   if (starts.length === 0) return previousTotals;
   const until = Math.max(previousTotals.until ?? 0, Math.max(...starts) + bucketMs);
   const accumulate = (previousByPod: TotalsByPod, newPoints: readonly VendorPoint[]): TotalsByPod => {
@@ -67,8 +69,8 @@ export const accumulateBucketCounts = (
   };
   return {
     until,
-    requests: accumulate(previousTotals.requests, sides.requests),
-    failures: accumulate(previousTotals.failures, sides.failures),
+    requests: accumulate(previousTotals.requests, pointsByRole.requests),
+    failures: accumulate(previousTotals.failures, pointsByRole.failures),
   };
 };
 

@@ -102,7 +102,7 @@ export const resolveDeploymentTarget = (cache: ObjectCache, request: WorkloadReq
   if (stable === null) return { target: null, findings: [buildDeploymentMissingFinding(cache, discovery)] };
 
   const { version, findings: versionFindings } = resolveReleasedVersion(discovery, stable);
-  const releasedStable = version?.next ?? stable;
+  const releasedStable = version?.releasedStable ?? stable;
   const { service, findings: serviceFindings } = findStableService(discovery, stable);
   const { findings: sharingFindings, ...subsetFields } = resolveSharedService(cache, discovery, stable, service);
   const adoption = adoptExistingCanaryDeployment(discovery, stable, version, service);

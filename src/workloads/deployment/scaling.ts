@@ -29,7 +29,7 @@ import { buildFencedPatch, createPendingProgress, type PlannedRequests, PROGRESS
 import { toJson } from './read/shape.ts';
 
 type PinnedField = PinnedAutoscaler['fields'][number];
-type PinnedFieldState = PinnedField & { readonly now: Json };
+type PinnedFieldState = PinnedField & { readonly current: Json };
 
 export const MAX_REPLICAS_PATH = '/spec/maxReplicas';
 
@@ -39,26 +39,26 @@ export const listAutoscalerReads = ({ autoscaler }: Target): readonly ReadRef[] 
 const areJsonValuesEqual = (a: Json, b: Json): boolean => toCanonicalJson(a) === toCanonicalJson(b);
 
 /** A `minReplicas` above the pinned value also counts as pinned, because it still keeps stable at its initial size. */
-const isFieldPinned = ({ path, now, held }: PinnedFieldState): boolean =>
-  areJsonValuesEqual(now, held) ||
-  (path === MIN_REPLICAS_PATH && typeof now === 'number' && typeof held === 'number' && now >= held);
+const isFieldPinned = ({ path, current, held }: PinnedFieldState): boolean =>
+  areJsonValuesEqual(current, held) ||
+  (path === MIN_REPLICAS_PATH && typeof current === 'number' && typeof held === 'number' && current >= held);
 
 /** True if the field has the value that the rollout pinned, or a lower one that it pinned before the load grew. */
-const isValueSetByRollout = ({ now, held, earlier = [] }: PinnedFieldState): boolean =>
-  [held, ...earlier].some((value) => areJsonValuesEqual(now, value));
+const isValueSetByRollout = ({ current, held, earlier = [] }: PinnedFieldState): boolean =>
+  [held, ...earlier].some((value) => areJsonValuesEqual(current, value));
 
 const readPinnedFields = (object: KubeObject, { fields }: PinnedAutoscaler): readonly PinnedFieldState[] =>
-  fields.map((field) => ({ ...field, now: toJson(getValueAtPointer(object, field.path)) }));
+  fields.map((field) => ({ ...field, current: toJson(getValueAtPointer(object, field.path)) }));
 
 /** Returns the last segment of a JSON Pointer, such as `minReplicas`. */
 const getFieldNameFromPointer = (path: string): string => splitJsonPointer(path).at(-1) ?? path;
 const formatFieldValue = (value: Json): string => (value === null ? 'nothing' : JSON.stringify(value));
 
 /** JSON Patch cannot test that a field is absent, so the object's `resourceVersion` is tested instead. */
-const buildFieldUnchangedTest = (object: KubeObject, { path, now }: PinnedFieldState): PatchOperation =>
-  now === null
+const buildFieldUnchangedTest = (object: KubeObject, { path, current }: PinnedFieldState): PatchOperation =>
+  current === null
     ? buildTestOperation('/metadata/resourceVersion', object.metadata.resourceVersion ?? '')
-    : buildTestOperation(path, now);
+    : buildTestOperation(path, current);
 
 /**
  * An annotation can be added only if the `annotations` map exists. The map may be missing before the fencing tokens are
@@ -81,11 +81,11 @@ export const planAutoscalerPin = (cache: ObjectCache, { autoscaler }: Target, gu
   const object = getCachedObject(cache, autoscaler.ref);
   if (object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
   const unpinnedFields = readPinnedFields(object, autoscaler).filter((field) => !isFieldPinned(field));
-  const changedField = unpinnedFields.find(({ now, was }) => !areJsonValuesEqual(now, was));
+  const changedField = unpinnedFields.find(({ current, was }) => !areJsonValuesEqual(current, was));
   if (changedField !== undefined) {
-    const { path, now, was } = changedField;
+    const { path, current, was } = changedField;
     return problem(
-      `${getFieldNameFromPointer(path)} of ${formatObjectRef(autoscaler.ref)} changed from ${formatFieldValue(was)} to ${formatFieldValue(now)} after the rollout was planned. Re-run the job.`,
+      `${getFieldNameFromPointer(path)} of ${formatObjectRef(autoscaler.ref)} changed from ${formatFieldValue(was)} to ${formatFieldValue(current)} after the rollout was planned. Re-run the job.`,
     );
   }
   if (unpinnedFields.length === 0) return ok([]);
@@ -114,8 +114,8 @@ export const planAutoscalerMinimumRaise = (
   if (autoscaler === null || object === null || object.metadata.deletionTimestamp !== undefined) return ok([]);
   const [field] = readPinnedFields(object, autoscaler).filter((candidate) => !isFieldPinned(candidate));
   if (field === undefined) return ok([]);
-  if (!isValueSetByRollout(field) && !areJsonValuesEqual(field.now, field.was))
-    return problem(`it was changed to ${formatFieldValue(field.now)} outside this rollout`);
+  if (!isValueSetByRollout(field) && !areJsonValuesEqual(field.current, field.was))
+    return problem(`it was changed to ${formatFieldValue(field.current)} outside this rollout`);
   const raiseOperations = [buildFieldUnchangedTest(object, field), buildAddOperation(field.path, field.held)];
   if (readFencingToken(object, guard.holder) !== null)
     return ok([buildFencedPatch(object, autoscaler.ref, guard, raiseOperations)]);
@@ -145,7 +145,7 @@ export const planAutoscalerRestore = (
   if (readFencingToken(object, guard.holder) !== guard.holder.value)
     return problem(`${formatObjectRef(ref)} is not locked by this run, so it was not changed`);
   const operations = fieldsToRestore.flatMap((field) => [
-    buildTestOperation(field.path, field.now),
+    buildTestOperation(field.path, field.current),
     field.was === null ? buildRemoveOperation(field.path) : buildAddOperation(field.path, field.was),
   ]);
   return ok([buildFencedPatch(object, ref, guard, operations)]);
@@ -156,10 +156,10 @@ export const describeExternalAutoscalerChanges = (cache: ObjectCache, { autoscal
   const object = autoscaler === null ? null : getCachedObject(cache, autoscaler.ref);
   if (autoscaler === null || object === null) return [];
   return readPinnedFields(object, autoscaler)
-    .filter((field) => !isValueSetByRollout(field) && !areJsonValuesEqual(field.now, field.was))
+    .filter((field) => !isValueSetByRollout(field) && !areJsonValuesEqual(field.current, field.was))
     .map(
-      ({ path, now, was, held }) =>
-        `${getFieldNameFromPointer(path)} of ${formatObjectRef(autoscaler.ref)} was changed to ${formatFieldValue(now)} while the rollout had it pinned at ${formatFieldValue(held)}. The new value was kept; the original was ${formatFieldValue(was)}`,
+      ({ path, current, was, held }) =>
+        `${getFieldNameFromPointer(path)} of ${formatObjectRef(autoscaler.ref)} was changed to ${formatFieldValue(current)} while the rollout had it pinned at ${formatFieldValue(held)}. The new value was kept; the original was ${formatFieldValue(was)}`,
     );
 };
 
@@ -194,7 +194,7 @@ export const planCanaryMinReplicasRaise = (
   if ((minimum ?? 1) >= replicas || readFencingToken(object, guard.holder) !== guard.holder.value) return [];
   const maximum = spec?.maxReplicas ?? replicas;
   const operations = [
-    buildFieldUnchangedTest(object, { path: MIN_REPLICAS_PATH, was: null, held: null, now: minimum }),
+    buildFieldUnchangedTest(object, { path: MIN_REPLICAS_PATH, was: null, held: null, current: minimum }),
     buildAddOperation(MIN_REPLICAS_PATH, replicas),
   ];
   if (maximum < replicas) operations.push(buildAddOperation(MAX_REPLICAS_PATH, replicas));

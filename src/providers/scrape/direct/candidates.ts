@@ -9,10 +9,10 @@ import { asArray, asRecord, asString } from '../../../util/shape.ts';
 import type { PodMetricsEndpoint, ScrapeEndpointSpec } from '../endpoint.ts';
 import { resolvePodMetricsEndpoint } from '../endpoint.ts';
 
-/** A candidate metrics endpoint. `by` names the annotation, monitor or port name that declared it. */
+/** A candidate metrics endpoint. `declaredBy` names the annotation, monitor or port name that declared it. */
 export interface MetricsEndpointCandidate {
-  readonly where: ScrapeEndpointSpec;
-  readonly by: string;
+  readonly spec: ScrapeEndpointSpec;
+  readonly declaredBy: string;
   /** The endpoint as resolved for the stable pod that is used as a sample. */
   readonly endpoint: PodMetricsEndpoint;
 }
@@ -46,7 +46,7 @@ export const findMetricsEndpointCandidates = async (
       ? []
       : (await listAll(SERVICE)).filter((service) => serviceSelectsLabels(service, labels));
 
-  const candidates: UnresolvedCandidate[] = [{ where: { kind: 'auto' }, by: 'their annotations' }];
+  const candidates: UnresolvedCandidate[] = [{ spec: { kind: 'auto' }, declaredBy: 'their annotations' }];
   for (const monitor of podMonitors) {
     candidates.push(...listCandidatesFromMonitor(monitor, pod, 'podMetricsEndpoints', (name) => name));
   }
@@ -60,7 +60,7 @@ export const findMetricsEndpointCandidates = async (
 
   const candidateByUrl = new Map<string, MetricsEndpointCandidate>();
   for (const candidate of candidates) {
-    const endpoint = resolvePodMetricsEndpoint(pod, candidate.where);
+    const endpoint = resolvePodMetricsEndpoint(pod, candidate.spec);
     if (!endpoint.ok) continue;
     const { scheme, port, path } = endpoint.value;
     const url = `${scheme}:${port}${path}`;
@@ -72,7 +72,7 @@ export const findMetricsEndpointCandidates = async (
 const listCandidatesFromPortNames = (pod: KubeObject): readonly UnresolvedCandidate[] =>
   listPodPorts(pod)
     .filter(({ name }) => METRICS_PORT_NAME.test(name))
-    .map(({ name }) => ({ where: { kind: 'port', port: name, path: '/metrics' }, by: 'the port name' }));
+    .map(({ name }) => ({ spec: { kind: 'port', port: name, path: '/metrics' }, declaredBy: 'the port name' }));
 
 /**
  * In a monitor's endpoint, `port` is the name of a pod port or Service port, and takes precedence over `targetPort`
@@ -94,8 +94,8 @@ const listCandidatesFromMonitor = (
     const path = asString(monitorEndpoint['path']) || '/metrics';
     const scheme = asString(monitorEndpoint['scheme'])?.toLowerCase() || 'http';
     candidates.push({
-      where: { kind: 'port', port: String(port), path, scheme },
-      by: `${monitor.kind} ${monitor.metadata.name}`,
+      spec: { kind: 'port', port: String(port), path, scheme },
+      declaredBy: `${monitor.kind} ${monitor.metadata.name}`,
     });
   }
   return candidates;

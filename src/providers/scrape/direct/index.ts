@@ -18,7 +18,7 @@ const SCRAPE_TIMEOUT_MS: Ms = 1_500;
 /**
  * If none of a version's pods responds in this many consecutive polls, direct scrapes of that version pause for `ms`.
  */
-const UNRESPONSIVE_BACKOFF = { looks: 3, ms: 15_000 } as const;
+const UNRESPONSIVE_BACKOFF = { polls: 3, ms: 15_000 } as const;
 
 const withTimeoutSignal = (ms: Ms, signal: AbortSignal): AbortSignal =>
   AbortSignal.any([signal, AbortSignal.timeout(ms)]);
@@ -50,7 +50,7 @@ export const withDirectScrape = (
     const stableQueries = queries.filter(isPrometheusCounterQuery).filter(({ arm }) => arm === 'stable');
     if (stableQueries.length === 0) return null;
     hasTriedDirectScrape = true;
-    const { metrics, how, pods } = await chooseDirectScrapeMetrics(
+    const { metrics, how, scraper } = await chooseDirectScrapeMetrics(
       provider,
       stableQueries,
       options,
@@ -59,7 +59,9 @@ export const withDirectScrape = (
     directScrape = {
       metrics,
       source:
-        pods === null ? provider : withMissingLabelDetection(combinePrometheusAndScrapes(provider, pods, options)),
+        scraper === null
+          ? provider
+          : withMissingLabelDetection(combinePrometheusAndScrapes(provider, scraper, options)),
     };
     return { metrics, how };
   };
@@ -95,25 +97,25 @@ const combinePrometheusAndScrapes = (
 ): MetricsProvider => {
   const throttledProvider = throttleCounterQueries(provider, clock);
   const mergers = new Map<string, MergeSamples>();
-  const failedPolls: Record<VersionRole, { looks: number; at: Ms }> = {
-    stable: { looks: 0, at: 0 },
-    canary: { looks: 0, at: 0 },
+  const failedPolls: Record<VersionRole, { count: number; at: Ms }> = {
+    stable: { count: 0, at: 0 },
+    canary: { count: 0, at: 0 },
   };
   const shouldScrape = ({ arm }: BoundQuery): boolean =>
-    failedPolls[arm].looks < UNRESPONSIVE_BACKOFF.looks || clock.now() - failedPolls[arm].at >= UNRESPONSIVE_BACKOFF.ms;
+    failedPolls[arm].count < UNRESPONSIVE_BACKOFF.polls || clock.now() - failedPolls[arm].at >= UNRESPONSIVE_BACKOFF.ms;
   return {
     ...provider,
     sample: async (queries, from, to, signal) => {
-      const arePodsResponding = (): boolean => failedPolls.stable.looks + failedPolls.canary.looks === 0;
+      const arePodsResponding = (): boolean => failedPolls.stable.count + failedPolls.canary.count === 0;
       const [storedSamples, scrapedSamples] = await Promise.all([
         (arePodsResponding() ? throttledProvider : provider).sample(queries, from, to, signal),
         scraper.sample(queries.filter(shouldScrape), from, to, withTimeoutSignal(SCRAPE_TIMEOUT_MS, signal)),
       ]);
       for (const [arm, samples] of Map.groupBy(scrapedSamples, (sample) => sample.arm)) {
         const isUnresponsive = !samples.some(isCounterSample) && samples.some(({ kind }) => kind === 'error');
-        failedPolls[arm] = { looks: isUnresponsive ? failedPolls[arm].looks + 1 : 0, at: clock.now() };
+        failedPolls[arm] = { count: isUnresponsive ? failedPolls[arm].count + 1 : 0, at: clock.now() };
       }
-      const isAhead = Math.max(failedPolls.stable.looks, failedPolls.canary.looks) < UNRESPONSIVE_BACKOFF.looks;
+      const isAhead = Math.max(failedPolls.stable.count, failedPolls.canary.count) < UNRESPONSIVE_BACKOFF.polls;
       return storedSamples.map((sample) => {
         const key = `${sample.arm} ${sample.metric}`;
         const merge = mergers.get(key) ?? createSampleMerger();

@@ -31,7 +31,7 @@ export interface DirectScrapeOptions {
 interface DirectScrapeChoice {
   readonly metrics: readonly string[];
   readonly how: string;
-  readonly pods: MetricsProvider | null;
+  readonly scraper: MetricsProvider | null;
 }
 
 /**
@@ -40,7 +40,7 @@ interface DirectScrapeChoice {
  */
 const MIN_ROUND_INTERVAL_MS: Ms = 200;
 
-const declineDirectScrape = (how: string): DirectScrapeChoice => ({ metrics: [], how, pods: null });
+const declineDirectScrape = (how: string): DirectScrapeChoice => ({ metrics: [], how, scraper: null });
 
 /** Tests direct scraping with stable's queries. If there is any doubt, a metric is read only from Prometheus. */
 export const chooseDirectScrapeMetrics = async (
@@ -74,14 +74,14 @@ export const chooseDirectScrapeMetrics = async (
   const reasons: string[] = [];
   for (const candidate of endpoints) {
     const choice = await probeMetricsEndpoint(candidate, queries, stored, options, signal);
-    if (choice.pods !== null) return choice;
+    if (choice.scraper !== null) return choice;
     reasons.push(choice.how);
   }
   return declineDirectScrape(reasons.join('; '));
 };
 
 const probeMetricsEndpoint = async (
-  { where, by, endpoint }: MetricsEndpointCandidate,
+  { spec, declaredBy, endpoint }: MetricsEndpointCandidate,
   queries: readonly CounterQuery[],
   stored: readonly Sample[],
   options: DirectScrapeOptions,
@@ -90,7 +90,7 @@ const probeMetricsEndpoint = async (
   // Unless the user configured `scrape`, pod IPs are never contacted directly. In the runner's network, such an address
   // may belong to another host.
   const proxyOnlyOptions = { ...options, http: null };
-  const scrapedSamples = await createAppPodScraper({ ...proxyOnlyOptions, spec: where }).sample(queries, 0, 0, signal);
+  const scrapedSamples = await createAppPodScraper({ ...proxyOnlyOptions, spec }).sample(queries, 0, 0, signal);
   const objections = await Promise.all(
     queries.map(async (query, index) => {
       const storedSample = stored.find(({ metric }) => metric === query.metric);
@@ -113,12 +113,12 @@ const probeMetricsEndpoint = async (
     }),
   );
   const metrics = queries.filter((_, index) => objections[index] === null).map(({ metric }) => metric);
-  const how = `at \`:${endpoint.port}${endpoint.path.slice(0, 250)}\` (from ${by})`;
+  const how = `at \`:${endpoint.port}${endpoint.path.slice(0, 250)}\` (from ${declaredBy})`;
   if (metrics.length === 0) return declineDirectScrape(`${how} ${objections[0]}`);
   return {
     metrics,
     how,
-    pods: createAppPodScraper({ ...proxyOnlyOptions, spec: where, roundMs: MIN_ROUND_INTERVAL_MS }),
+    scraper: createAppPodScraper({ ...proxyOnlyOptions, spec, roundMs: MIN_ROUND_INTERVAL_MS }),
   };
 };
 
@@ -126,7 +126,7 @@ const probeMetricsEndpoint = async (
  * At or above these request rates, per pod and in total, one scrape per pod per second shifts the canary's traffic
  * share by at most two percentage points.
  */
-const BUSY_REQUESTS_PER_SECOND = { pod: 20, all: 50 } as const;
+const BUSY_REQUESTS_PER_SECOND = { perPod: 20, total: 50 } as const;
 const MAX_PROBE_SCRAPES = 8;
 
 const computeRatePerSecond = ({ points }: Series): number => {
@@ -138,7 +138,10 @@ const computeRatePerSecond = ({ points }: Series): number => {
 
 const hasHighRequestRate = (series: readonly Series[]): boolean =>
   series.reduce((sum, counter) => sum + computeRatePerSecond(counter), 0) >=
-  Math.max(BUSY_REQUESTS_PER_SECOND.all, BUSY_REQUESTS_PER_SECOND.pod * new Set(series.map(({ pod }) => pod)).size);
+  Math.max(
+    BUSY_REQUESTS_PER_SECOND.total,
+    BUSY_REQUESTS_PER_SECOND.perPod * new Set(series.map(({ pod }) => pod)).size,
+  );
 
 /**
  * True if direct scrapes could be mistaken for user requests. Many apps count a request to their metrics endpoint like

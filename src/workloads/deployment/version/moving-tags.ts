@@ -36,13 +36,13 @@ export const isContainerPinnedToDigest = ({ image }: ContainerEntry): boolean =>
 export const findMutableTagsToResolve = (stable: Deployment, version: ReleaseSource): readonly MovingTag[] => {
   const requestedImages = listRequestedImages(stable, version).map((entry) => ({
     ...entry,
-    now: stable.containers.find(({ name }) => name === entry.container)?.image ?? '',
+    stableImage: stable.containers.find(({ name }) => name === entry.container)?.image ?? '',
   }));
   const sameTagImages = requestedImages.filter(
-    ({ image, now }) => hasMovingTag(image) && isSameImage(withoutImageDigest(now), image),
+    ({ image, stableImage }) => hasMovingTag(image) && isSameImage(withoutImageDigest(stableImage), image),
   );
   const changesOtherImage = requestedImages.some(
-    (entry) => !sameTagImages.includes(entry) && !isSameImage(entry.now, entry.image),
+    (entry) => !sameTagImages.includes(entry) && !isSameImage(entry.stableImage, entry.image),
   );
   return sameTagImages
     .filter(({ image }, index) => sameTagImages.findIndex((other) => isSameImage(other.image, image)) === index)

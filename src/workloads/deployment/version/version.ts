@@ -20,7 +20,7 @@ import { type ManifestVersion, resolveManifestTemplate } from './manifest.ts';
 /** The version to release: either new images for stable's pod template, or a whole pod template. */
 export interface ReleasedVersion {
   /** Stable with the released pod template, or unchanged if only images are released. */
-  readonly next: Deployment;
+  readonly releasedStable: Deployment;
   readonly images: readonly ContainerImage[];
   /** The whole pod template to release. Null if only images are released. */
   readonly template: Json | null;
@@ -84,16 +84,16 @@ const buildLabelsChangedFinding = (discovery: Discovery, message: string): Findi
 const checkNewLabelsMatchSelectors = (
   discovery: Discovery,
   stable: Deployment,
-  next: Deployment,
+  releasedStable: Deployment,
 ): readonly Finding[] => {
   const findings: Finding[] = [];
-  if (!matchesLabelSelector(stable.selector, next.labels)) {
+  if (!matchesLabelSelector(stable.selector, releasedStable.labels)) {
     const message = `${formatStableDeploymentName(discovery)} does not select the pods of ${describeTemplateSource(discovery)}.`;
     findings.push(buildLabelsChangedFinding(discovery, message));
   }
   for (const service of discovery.services) {
-    if (!serviceSelectsLabels(service, stable.labels) || serviceSelectsLabels(service, next.labels)) continue;
-    const message = `Service ${service.metadata.name} selects the current pods, but not those of ${describeTemplateSource(discovery)}, which lack ${formatLabelPairs(listMissingSelectorLabels(service, next))}.`;
+    if (!serviceSelectsLabels(service, stable.labels) || serviceSelectsLabels(service, releasedStable.labels)) continue;
+    const message = `Service ${service.metadata.name} selects the current pods, but not those of ${describeTemplateSource(discovery)}, which lack ${formatLabelPairs(listMissingSelectorLabels(service, releasedStable))}.`;
     findings.push(buildLabelsChangedFinding(discovery, message));
   }
   return findings;
@@ -105,11 +105,11 @@ const MAX_LISTED_PATHS = 10;
 const checkRollbackChangesConfig = (
   discovery: Discovery,
   stable: Deployment,
-  next: Deployment,
+  releasedStable: Deployment,
   revision: number,
 ): readonly Finding[] => {
   const currentTemplate = withoutRestartMarkers(stable.template);
-  const previousTemplate = withoutRestartMarkers(next.template);
+  const previousTemplate = withoutRestartMarkers(releasedStable.template);
   const paths = listChangedPaths(currentTemplate, previousTemplate, 'template').filter(
     (path) => !path.endsWith('.image'),
   );
@@ -122,31 +122,31 @@ const checkRollbackChangesConfig = (
 const toContainerImages = (containers: Deployment['containers']): readonly ContainerImage[] =>
   containers.map(({ name, image }) => ({ container: name, image }));
 
-const listChangedImages = (stable: Deployment, next: Deployment): readonly ContainerImage[] =>
+const listChangedImages = (stable: Deployment, releasedStable: Deployment): readonly ContainerImage[] =>
   toContainerImages(
-    next.containers.filter(
+    releasedStable.containers.filter(
       ({ name, image }) => !stable.containers.some((container) => container.name === name && container.image === image),
     ),
   );
 
-const listReleasedImages = (stable: Deployment, next: Deployment): readonly ContainerImage[] => {
-  const changedImages = listChangedImages(stable, next);
+const listReleasedImages = (stable: Deployment, releasedStable: Deployment): readonly ContainerImage[] => {
+  const changedImages = listChangedImages(stable, releasedStable);
   // If only the configuration differs, the unchanged images still identify the release.
   return changedImages.length > 0
     ? changedImages
-    : toContainerImages(next.containers.filter(({ list }) => list === 'containers'));
+    : toContainerImages(releasedStable.containers.filter(({ list }) => list === 'containers'));
 };
 
 const resolvePreviousVersion = (discovery: Discovery, stable: Deployment): VersionChoice => {
   const replicaSet = findPreviousReplicaSet(discovery, stable);
   if (replicaSet === null) return { version: null, findings: [buildNoPreviousRevisionFinding(discovery, stable)] };
   const template = readReplicaSetTemplate(replicaSet);
-  const next = withPodTemplate(stable, template);
+  const releasedStable = withPodTemplate(stable, template);
   return {
-    version: { next, images: listReleasedImages(stable, next), template: toJson(template) },
+    version: { releasedStable, images: listReleasedImages(stable, releasedStable), template: toJson(template) },
     findings: [
-      ...checkNewLabelsMatchSelectors(discovery, stable, next),
-      ...checkRollbackChangesConfig(discovery, stable, next, getReplicaSetRevision(replicaSet)),
+      ...checkNewLabelsMatchSelectors(discovery, stable, releasedStable),
+      ...checkRollbackChangesConfig(discovery, stable, releasedStable, getReplicaSetRevision(replicaSet)),
     ],
   };
 };
@@ -157,17 +157,17 @@ const resolveManifestVersion = (
   requestedVersion: ManifestVersion,
 ): VersionChoice => {
   const template = resolveManifestTemplate(requestedVersion);
-  const next = withPodTemplate(stable, template);
+  const releasedStable = withPodTemplate(stable, template);
   return {
     version: {
-      next,
-      images: listReleasedImages(stable, next),
+      releasedStable,
+      images: listReleasedImages(stable, releasedStable),
       template: toJson(template),
       manifest: hashManifestTemplate(requestedVersion.manifest),
     },
     findings: [
-      ...checkNewLabelsMatchSelectors(discovery, stable, next),
-      ...checkContainersLeftBehind(stable, next.containers),
+      ...checkNewLabelsMatchSelectors(discovery, stable, releasedStable),
+      ...checkContainersLeftBehind(stable, releasedStable.containers),
     ],
   };
 };
@@ -178,7 +178,7 @@ export const resolveReleasedVersion = (discovery: Discovery, stable: Deployment)
   if (version.kind === 'previous') return resolvePreviousVersion(discovery, stable);
   if (version.kind === 'manifest') return resolveManifestVersion(discovery, stable, version);
   const { images, findings } = assignImagesToContainers(stable, version.images);
-  const releasedVersion = { next: stable, images, template: null };
+  const releasedVersion = { releasedStable: stable, images, template: null };
   return { version: releasedVersion, findings: [...findings, ...checkReleasedImages(discovery, stable, images)] };
 };
 
@@ -189,11 +189,11 @@ export const resolveReleasedVersion = (discovery: Discovery, stable: Deployment)
 export const checkDistinguishingLabelsUnchanged = (
   discovery: Discovery,
   stable: Deployment,
-  next: Deployment,
+  releasedStable: Deployment,
   relabel: Readonly<Record<string, string>>,
 ): readonly Finding[] =>
   Object.keys(relabel)
-    .filter((key) => stable.labels[key] !== next.labels[key])
+    .filter((key) => stable.labels[key] !== releasedStable.labels[key])
     .map((key) =>
       buildLabelsChangedFinding(
         discovery,

@@ -52,7 +52,7 @@ describe('findMetricsEndpointCandidates', () => {
         createPodScrapeFixture(objects).cluster,
         scrapeSignal,
       )
-    ).map(({ by, endpoint: { scheme, port, path } }) => `${scheme}:${port}${path} ${by}`)[0];
+    ).map(({ declaredBy, endpoint: { scheme, port, path } }) => `${scheme}:${port}${path} ${declaredBy}`)[0];
 
   test.each([
     [
