@@ -5,8 +5,8 @@ import type { MetricsProvider, ProviderCheckResult } from '../ports/metrics-prov
 import { formatQueryLocation } from '../rules/metrics/message-format.ts';
 import type { Ms } from '../util/units.ts';
 import type { MetricDiscovery } from './scrape/check.ts';
-import { SCRAPE_ROUND_INTERVAL_MS } from './scrape/check.ts';
 import { buildNeedsPrometheusFinding, isCounterQuery, type PodSource } from './scrape/index.ts';
+import { SCRAPE_ROUND_INTERVAL_MS } from './scrape/rounds.ts';
 
 // Combines direct pod scrapes and Prometheus into one metrics provider.
 
@@ -73,10 +73,8 @@ const chooseProvidersBySampling = async (
   for (const source of providers) {
     const batch = undecidedQueries.filter(({ metric }) => !providerByMetric.has(metric));
     const samples = batch.length === 0 ? [] : await runQueries(source, batch);
-    const listMetricResults = (name: string) =>
-      batch.flatMap((query, index) => (query.metric === name ? [{ query, sample: samples[index] }] : []));
-    for (const name of new Set(batch.map(({ metric }) => metric))) {
-      const results = listMetricResults(name);
+    const batchResults = batch.map((query, index) => ({ query, sample: samples[index] }));
+    for (const [name, results] of Map.groupBy(batchResults, ({ query }) => query.metric)) {
       // The canary's samples decide the choice of provider only if there is no query for stable.
       const stableResults = results.filter(({ query }) => query.arm === 'stable');
       const hasMetric = (stableResults.length === 0 ? results : stableResults).some(({ sample }) =>
@@ -94,11 +92,11 @@ interface PodDiscoveryResult {
   readonly findings: readonly Finding[];
   readonly notices: readonly Finding[];
   /** The queries that no pod source can serve. */
-  readonly open: readonly BoundQuery[];
+  readonly unassignedQueries: readonly BoundQuery[];
   /** The findings that explain why the pod sources cannot serve a metric, by metric name. */
-  readonly missing: ReadonlyMap<string, readonly Finding[]>;
+  readonly findingsByMissingMetric: ReadonlyMap<string, readonly Finding[]>;
   /** Unassigned metrics that the pods do expose, but that are usable only with `allow`. */
-  readonly allowable: ReadonlyMap<string, FallbackPodSource>;
+  readonly fallbackByMetric: ReadonlyMap<string, FallbackPodSource>;
   readonly intervalMs: Ms | null;
 }
 
@@ -121,14 +119,22 @@ const checkAllProviders = async (
   // Earlier choices of provider are forgotten, because a preset tries several queries under one metric name.
   for (const { metric } of queries) providerByMetric.delete(metric);
   const podDiscovery = await discoverMetricsOnPods(pods, providerByMetric, queries, signal);
-  const { open, missing, allowable } = podDiscovery;
-  const prometheusCheck = prometheus === null || open.length === 0 ? null : await prometheus.check(open, signal);
+  const { unassignedQueries, findingsByMissingMetric, fallbackByMetric } = podDiscovery;
+  const prometheusCheck =
+    prometheus === null || unassignedQueries.length === 0 ? null : await prometheus.check(unassignedQueries, signal);
   const failedQueries =
-    prometheusCheck === null ? open : open.filter(({ metric }) => hasErrorForMetric(prometheusCheck, metric));
-  const prometheusQueries =
-    prometheus === null ? [] : open.filter((query) => isCounterQuery(query) && !failedQueries.includes(query));
-  for (const { metric } of prometheusQueries) if (prometheus !== null) providerByMetric.set(metric, prometheus);
-  const acceptedFallbacks = [...allowable].filter(([name]) => failedQueries.some(({ metric }) => metric === name));
+    prometheusCheck === null
+      ? unassignedQueries
+      : unassignedQueries.filter(({ metric }) => hasErrorForMetric(prometheusCheck, metric));
+  const prometheusQueries = unassignedQueries.filter(
+    (query) => isCounterQuery(query) && !failedQueries.includes(query),
+  );
+  if (prometheus !== null) {
+    for (const { metric } of prometheusQueries) providerByMetric.set(metric, prometheus);
+  }
+  const acceptedFallbacks = [...fallbackByMetric].filter(([name]) =>
+    failedQueries.some(({ metric }) => metric === name),
+  );
   for (const [name, { source }] of acceptedFallbacks) providerByMetric.set(name, source);
   const intervalMs = findLongestInterval([
     podDiscovery.intervalMs,
@@ -138,7 +144,7 @@ const checkAllProviders = async (
     findings: [
       ...podDiscovery.findings,
       ...(prometheusCheck?.findings ?? []),
-      ...failedQueries.flatMap(({ metric }) => missing.get(metric) ?? []),
+      ...failedQueries.flatMap(({ metric }) => findingsByMissingMetric.get(metric) ?? []),
       ...prometheusQueries.map(buildScrapeFallbackFinding),
     ],
     notices: [...podDiscovery.notices, ...(prometheusCheck?.notices ?? [])],
@@ -148,11 +154,10 @@ const checkAllProviders = async (
   };
 };
 
-const findLongestInterval = (intervals: readonly (Ms | null)[]): Ms | null =>
-  intervals.reduce(
-    (longest, interval) => (longest === null || (interval !== null && interval > longest) ? interval : longest),
-    null,
-  );
+const findLongestInterval = (intervals: readonly (Ms | null)[]): Ms | null => {
+  const knownIntervals = intervals.filter((interval) => interval !== null);
+  return knownIntervals.length === 0 ? null : Math.max(...knownIntervals);
+};
 
 const discoverMetricsOnPods = async (
   pods: readonly PodSource[],
@@ -162,38 +167,47 @@ const discoverMetricsOnPods = async (
 ): Promise<PodDiscoveryResult> => {
   const findings: Finding[] = [];
   const notices: Finding[] = [];
-  const missing = new Map<string, readonly Finding[]>();
-  const allowable = new Map<string, FallbackPodSource>();
+  const findingsByMissingMetric = new Map<string, readonly Finding[]>();
+  const fallbackByMetric = new Map<string, FallbackPodSource>();
   const intervals: Ms[] = [];
   for (const source of pods) {
     const batch = queries.filter((query) => isCounterQuery(query) && !providerByMetric.has(query.metric));
     if (batch.length === 0) break;
     const discovery = await source.discover(batch, signal);
     const intervalMs = discovery.scrapeIntervalMs ?? SCRAPE_ROUND_INTERVAL_MS;
-    findings.push(...discovery.about);
+    findings.push(...discovery.podFindings);
     // A metric with an error, such as a missing status label, is not assigned to these pods, because a later provider
     // may have the label.
-    const isUsable = ({ has, findings: metricFindings }: MetricDiscovery): boolean =>
-      has && !metricFindings.some(({ severity }) => severity === 'error');
+    const isUsable = ({ isExposed, findings: metricFindings }: MetricDiscovery): boolean =>
+      isExposed && !metricFindings.some(({ severity }) => severity === 'error');
     for (const metricDiscovery of discovery.metrics) {
-      if (!isUsable(metricDiscovery)) {
-        missing.set(metricDiscovery.metric, [
-          ...(missing.get(metricDiscovery.metric) ?? []),
-          ...metricDiscovery.findings,
-        ]);
-        if (metricDiscovery.has && !allowable.has(metricDiscovery.metric))
-          allowable.set(metricDiscovery.metric, { source, intervalMs });
-      } else {
-        providerByMetric.set(metricDiscovery.metric, source);
+      const { metric } = metricDiscovery;
+      if (isUsable(metricDiscovery)) {
+        providerByMetric.set(metric, source);
         findings.push(...metricDiscovery.findings);
         notices.push(...(metricDiscovery.notices ?? []));
+      } else {
+        findingsByMissingMetric.set(metric, [
+          ...(findingsByMissingMetric.get(metric) ?? []),
+          ...metricDiscovery.findings,
+        ]);
+        if (metricDiscovery.isExposed && !fallbackByMetric.has(metric))
+          fallbackByMetric.set(metric, { source, intervalMs });
       }
     }
     if (discovery.metrics.some(isUsable)) intervals.push(intervalMs);
   }
-  const open = queries.filter(({ metric }) => !providerByMetric.has(metric));
-  for (const query of open) if (!isCounterQuery(query)) missing.set(query.metric, [buildNeedsPrometheusFinding(query)]);
-  return { findings, notices, open, missing, allowable, intervalMs: findLongestInterval(intervals) };
+  const unassignedQueries = queries.filter(({ metric }) => !providerByMetric.has(metric));
+  for (const query of unassignedQueries)
+    if (!isCounterQuery(query)) findingsByMissingMetric.set(query.metric, [buildNeedsPrometheusFinding(query)]);
+  return {
+    findings,
+    notices,
+    unassignedQueries,
+    findingsByMissingMetric,
+    fallbackByMetric,
+    intervalMs: findLongestInterval(intervals),
+  };
 };
 
 const hasErrorForMetric = ({ findings }: ProviderCheckResult, metric: string): boolean =>
@@ -221,7 +235,7 @@ const TIMER_SLACK_MS: Ms = 250;
 export const throttleCounterQueries = (source: MetricsProvider, clock: Pick<Clock, 'now'>): MetricsProvider => {
   const cache = new Map<
     string,
-    { readonly askedAt: Ms; readonly query: string; readonly sample: Sample | undefined }
+    { readonly queriedAt: Ms; readonly query: string; readonly sample: Sample | undefined }
   >();
   const toCacheKey = ({ metric, arm }: BoundQuery): string => JSON.stringify([metric, arm]);
   return {
@@ -232,7 +246,9 @@ export const throttleCounterQueries = (source: MetricsProvider, clock: Pick<Cloc
         const cached = cache.get(toCacheKey(query));
         const isSameQuery = cached?.query === JSON.stringify(query);
         return (
-          isSameQuery && now >= cached.askedAt && now - cached.askedAt < PROMETHEUS_POLL_INTERVAL_MS - TIMER_SLACK_MS
+          isSameQuery &&
+          now >= cached.queriedAt &&
+          now - cached.queriedAt < PROMETHEUS_POLL_INTERVAL_MS - TIMER_SLACK_MS
         );
       };
       const batch = queries.filter((query) => !isCached(query));
@@ -240,7 +256,7 @@ export const throttleCounterQueries = (source: MetricsProvider, clock: Pick<Cloc
       const freshSamples = new Map(batch.map((query, index) => [query, samples[index]]));
       for (const [query, sample] of freshSamples)
         if (query.kind !== 'measured')
-          cache.set(toCacheKey(query), { askedAt: now, query: JSON.stringify(query), sample });
+          cache.set(toCacheKey(query), { queriedAt: now, query: JSON.stringify(query), sample });
       return queries.flatMap(
         (query) => (freshSamples.has(query) ? freshSamples.get(query) : cache.get(toCacheKey(query))?.sample) ?? [],
       );

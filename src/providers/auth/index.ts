@@ -41,15 +41,16 @@ export const createAuthenticators = (baseDeps: AuthDependencies): Authenticators
   };
   // Searching for fragments of secrets is expensive. A response may be megabytes long, and during a cloud outage a new
   // OIDC token is added every few seconds.
-  const redactWholeSecrets = (text: string): string =>
-    [...secrets].reduce(
-      (redactedText, secret) =>
-        secret.length < MIN_REDACTED_SECRET_LENGTH ? redactedText : redactedText.replaceAll(secret, '***'),
-      text,
-    );
+  const redactWholeSecrets = (text: string): string => {
+    let redactedText = text;
+    for (const secret of secrets) {
+      if (secret.length >= MIN_REDACTED_SECRET_LENGTH) redactedText = redactedText.replaceAll(secret, '***');
+    }
+    return redactedText;
+  };
   const redact: Redactors = {
-    whole: redactWholeSecrets,
-    pieces: (text) =>
+    wholeSecrets: redactWholeSecrets,
+    fragments: (text) =>
       createSecretRedactor([...secrets].slice(-MAX_FRAGMENT_REDACTED_SECRETS))(redactWholeSecrets(text)),
   };
   const deps = { ...baseDeps, mask };
@@ -103,7 +104,7 @@ const withTokenExpiryTracking = (
   };
 };
 
-type Redactors = Readonly<Record<'whole' | 'pieces', (text: string) => string>>;
+type Redactors = Readonly<Record<'wholeSecrets' | 'fragments', (text: string) => string>>;
 
 interface HttpCall {
   readonly method: 'GET' | Parameters<Http['send']>[0];
@@ -163,8 +164,9 @@ const createAuthenticatedHttp = (
   // An error or warning in a response may quote the request's credentials. It ends up in GitHub comments, which the
   // runner does not mask.
   const redactResponse = (response: HttpResult): HttpResult => {
-    if (response.kind === 'unreachable') return { ...response, message: redact.pieces(response.message) };
-    return { ...response, body: redact[response.status < 300 ? 'whole' : 'pieces'](response.body) };
+    if (response.kind === 'unreachable') return { ...response, message: redact.fragments(response.message) };
+    const body = response.status < 300 ? redact.wholeSecrets(response.body) : redact.fragments(response.body);
+    return { ...response, body };
   };
   return {
     get: async (url, options) => redactResponse(await sendWithLogin({ method: 'GET', url, body: '', options })),

@@ -1,4 +1,5 @@
 import { createFinding, type Finding } from '../../findings/finding.ts';
+import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import {
   createListRef,
   createObjectRef,
@@ -17,23 +18,23 @@ import { formatQueryLocation } from '../../rules/metrics/message-format.ts';
 import type { Ms } from '../../util/units.ts';
 import { createErrorSample, createInvalidMetricSample, createNoDataSample } from '../samples.ts';
 import { createScrapeByteBudget, MAX_SCRAPE_BYTES_PER_SECOND } from './budget.ts';
-import {
-  checkScrapeRound,
-  computePodScrapeInterval,
-  describeUnresponsivePods,
-  discoverMetricOnPods,
-  type MetricDiscovery,
-  SCRAPE_ROUND_INTERVAL_MS,
-} from './check.ts';
+import { discoverMetricOnPods, type MetricDiscovery } from './check.ts';
+import { checkScrapeRound, describeUnresponsivePods } from './check-round.ts';
 import {
   type CounterQuery,
   createCachingSelectorCompiler,
   createScrapedCounterTracker,
   type ScrapedCounterTracker,
 } from './counters.ts';
-import type { ScrapeEndpointSpec } from './read-pod.ts';
+import type { ScrapeEndpointSpec } from './endpoint.ts';
 import { createPodReader } from './read-pod.ts';
-import { createScrapeScheduler, type ScrapeRound, type ScrapeScheduler } from './rounds.ts';
+import {
+  computePodScrapeInterval,
+  createScrapeScheduler,
+  SCRAPE_ROUND_INTERVAL_MS,
+  type ScrapeRound,
+  type ScrapeScheduler,
+} from './rounds.ts';
 
 export type ScrapeOptions = Pick<PodSourceOptions, 'http' | 'clock' | 'roundMs'> & {
   readonly cluster: Pick<Cluster, 'list' | 'read' | 'podProxy'>;
@@ -47,8 +48,8 @@ export const createAppPodScraper = (options: ScrapeOptions & { readonly spec: Sc
   return createPodScraper({
     ...options,
     name: 'scrape',
-    whose: 'the stable pods',
-    podsOf: ({ pods }) => ({ key: toCacheKey(pods), list: (signal) => cluster.list(pods, signal) }),
+    podsDescription: 'the stable pods',
+    getPodSet: ({ pods }) => ({ key: toCacheKey(pods), list: (signal) => cluster.list(pods, signal) }),
     bytesPerSecond: bytesPerSecond / 2,
   });
 };
@@ -64,8 +65,8 @@ export const createRouterPodScraper = (options: ScrapeOptions & { readonly spec:
     ...options,
     spec: { kind: 'port', port: spec.port, path: spec.path },
     name: 'scrape-router',
-    whose: `the pods behind Service ${spec.namespace}/${spec.service}`,
-    podsOf: () => pods,
+    podsDescription: `the pods behind Service ${spec.namespace}/${spec.service}`,
+    getPodSet: () => pods,
     bytesPerSecond,
   });
 };
@@ -91,9 +92,9 @@ const createServicePodLister = (
   };
 };
 
-const formatServiceSelector = ({ spec }: KubeObject): string | null => {
-  const selector: unknown = typeof spec === 'object' && spec !== null && 'selector' in spec ? spec.selector : null;
-  if (typeof selector !== 'object' || selector === null) return null;
+const formatServiceSelector = (service: KubeObject): string | null => {
+  const selector = asBuiltInKind('Service', service).spec?.selector;
+  if (selector == null) return null;
   return Object.entries(selector)
     .map(([label, value]) => `${label}=${value}`)
     .join(',');
@@ -103,12 +104,12 @@ interface PodSourceOptions {
   /** The name of the input that configured this scraper, as findings show it. */
   readonly name: 'scrape' | 'scrape-router';
   /** Describes the scraped pods in messages, such as `the stable pods`. */
-  readonly whose: string;
+  readonly podsDescription: string;
   readonly spec: ScrapeEndpointSpec;
   /**
    * Returns the set of pods to scrape for a query. Queries with the same key share one pod list and one scrape round.
    */
-  readonly podsOf: (query: BoundQuery) => PodSet;
+  readonly getPodSet: (query: BoundQuery) => PodSet;
   /** The bandwidth limit for each set of pods. */
   readonly bytesPerSecond: number;
   /** The minimum time between two scrape rounds. Defaults to just under a second. */
@@ -131,7 +132,7 @@ export interface PodSource extends MetricsProvider {
 
 interface ScrapeDiscovery extends Pick<ProviderCheckResult, 'scrapeIntervalMs'> {
   /** Findings about the pods themselves, independent of any query. */
-  readonly about: readonly Finding[];
+  readonly podFindings: readonly Finding[];
   /** The discovery result for each queried metric. */
   readonly metrics: readonly MetricDiscovery[];
 }
@@ -147,7 +148,7 @@ const createPodScraper = (options: PodSourceOptions): PodSource => {
   const counters = createScrapedCounterTracker(selectors);
   const roundsByPodSet = new Map<string, ScrapeScheduler>();
   const fetchRound = (query: BoundQuery, signal: AbortSignal): Promise<ScrapeRound> => {
-    const { key, list } = options.podsOf(query);
+    const { key, list } = options.getPodSet(query);
     const rounds =
       roundsByPodSet.get(key) ??
       createScrapeScheduler({ ...options, list, reader, budget: createScrapeByteBudget(clock, bytesPerSecond) });
@@ -160,12 +161,12 @@ const createPodScraper = (options: PodSourceOptions): PodSource => {
     );
     const distinctRounds = [...new Set(rounds)].filter((round) => round !== null);
     return {
-      about: distinctRounds.flatMap((round) => checkScrapeRound(options, round)),
+      podFindings: distinctRounds.flatMap((round) => checkScrapeRound(options, round)),
       metrics: await Promise.all(
         queries.map((query, index) =>
           isCounterQuery(query)
             ? discoverMetricOnPods(query, rounds[index] ?? null, selectors)
-            : { metric: query.metric, has: false, findings: [buildNeedsPrometheusFinding(query)] },
+            : { metric: query.metric, isExposed: false, findings: [buildNeedsPrometheusFinding(query)] },
         ),
       ),
       scrapeIntervalMs: computePodScrapeInterval(distinctRounds),
@@ -174,8 +175,8 @@ const createPodScraper = (options: PodSourceOptions): PodSource => {
   return {
     discover,
     check: async (queries, signal) => {
-      const { about, metrics, scrapeIntervalMs } = await discover(queries, signal);
-      const findings = [...about, ...metrics.flatMap((discovery) => discovery.findings)];
+      const { podFindings, metrics, scrapeIntervalMs } = await discover(queries, signal);
+      const findings = [...podFindings, ...metrics.flatMap((discovery) => discovery.findings)];
       const notices = metrics.flatMap((discovery) => discovery.notices ?? []);
       return { findings, notices, scrapeIntervalMs, paceMs: SCRAPE_ROUND_INTERVAL_MS };
     },
@@ -198,12 +199,15 @@ const buildSampleFromRound = (counters: ScrapedCounterTracker, query: CounterQue
     createErrorSample(query, { code: 'metrics-unreachable', message, retryAfterMs });
   if (round.kind === 'unlisted') return toErrorSample(`the pods could not be listed: ${round.problem.message}`);
   if (round.readings.length > 0) return counters.sample(query, round.readings);
-  const { silent, unknown, postponed } = round;
-  const retryDelays = silent.flatMap(({ problem }) => problem.retryAfterMs ?? []);
-  if (silent.length > 0)
-    return toErrorSample(describeUnresponsivePods(silent), retryDelays.length === 0 ? null : Math.max(...retryDelays));
-  if (postponed > 0) return createNoDataSample(query, 'stale');
-  return unknown[0] === undefined ? createNoDataSample(query, 'empty') : toErrorSample(unknown[0]);
+  const { failedPods, endpointErrors, postponedCount } = round;
+  const retryDelays = failedPods.flatMap(({ problem }) => problem.retryAfterMs ?? []);
+  if (failedPods.length > 0)
+    return toErrorSample(
+      describeUnresponsivePods(failedPods),
+      retryDelays.length === 0 ? null : Math.max(...retryDelays),
+    );
+  if (postponedCount > 0) return createNoDataSample(query, 'stale');
+  return endpointErrors[0] === undefined ? createNoDataSample(query, 'empty') : toErrorSample(endpointErrors[0]);
 };
 
 const NEEDS_PROMETHEUS_MESSAGE =

@@ -1,13 +1,8 @@
-import { BlockList, isIP } from 'node:net';
-import { asBuiltInKind } from '../../kube/objects/built-in.ts';
-import type { KubeObject } from '../../kube/objects/objects.ts';
-import { listPodPorts, type PodPort } from '../../kube/objects/pod-ports.ts';
-import type { ScrapeSpec } from '../../model/providers-spec.ts';
 import type { CallProblem, Cluster } from '../../ports/cluster.ts';
 import type { Http } from '../../ports/http.ts';
-import { isSafePodProxyPath } from '../../util/pod-path.ts';
-import { type Ms, ok, problem, type Result } from '../../util/units.ts';
+import type { Ms } from '../../util/units.ts';
 import { type ExpositionSample, parsePrometheusExposition } from '../exposition.ts';
+import type { PodMetricsEndpoint } from './endpoint.ts';
 
 export const MAX_SCRAPE_BODY_BYTES = 2 * 1024 * 1024;
 /**
@@ -40,7 +35,7 @@ export interface PodReader {
   /** Scrapes one pod. The promise never rejects. */
   read(endpoint: PodMetricsEndpoint, signal: AbortSignal): Promise<PodScrapeResult>;
   /** Returns how pods are reached, by IP or through the API server's proxy. Returns null until a pod has responded. */
-  way(): PodAccessMode | null;
+  getAccessMode(): PodAccessMode | null;
 }
 
 export interface PodReaderOptions {
@@ -57,7 +52,7 @@ export interface PodReaderOptions {
 export const createPodReader = ({ http, cluster }: PodReaderOptions): PodReader => {
   if (http === null)
     return {
-      way: () => 'proxied',
+      getAccessMode: () => 'proxied',
       read: (endpoint, signal) => scrapeThroughApiProxy(cluster, endpoint, FIRST_TIMEOUT_MS.proxied, signal),
     };
   let accessMode: PodAccessMode | null = null;
@@ -70,17 +65,22 @@ export const createPodReader = ({ http, cluster }: PodReaderOptions): PodReader 
       directResult.kind === 'answer' &&
       directResult.series.length > 0 &&
       (proxiedResult.kind !== 'answer' || areScrapesFromSamePod(directResult, proxiedResult));
-    if (isDirectUsable || proxiedResult.kind === 'answer') accessMode ??= isDirectUsable ? 'direct' : 'proxied';
-    return isDirectUsable ? directResult : proxiedResult;
+    if (isDirectUsable) {
+      accessMode ??= 'direct';
+      return directResult;
+    }
+    if (proxiedResult.kind === 'answer') accessMode ??= 'proxied';
+    return proxiedResult;
   };
   return {
-    way: () => accessMode,
+    getAccessMode: () => accessMode,
     read: async (endpoint, signal) => {
       if (accessMode === null) return scrapeBothWays(endpoint, signal);
-      const directResult =
-        accessMode === 'direct' ? await scrapeByPodIp(http, endpoint, TIMEOUT_MS.direct, signal) : null;
-      // A response that is too large when scraped directly would also be too large through the proxy.
-      if (directResult?.kind === 'answer' || directResult?.bytes === MAX_SCRAPE_BODY_BYTES) return directResult;
+      if (accessMode === 'direct') {
+        const directResult = await scrapeByPodIp(http, endpoint, TIMEOUT_MS.direct, signal);
+        // A response that is too large when scraped directly would also be too large through the proxy.
+        if (directResult.kind === 'answer' || directResult.bytes === MAX_SCRAPE_BODY_BYTES) return directResult;
+      }
       return scrapeThroughApiProxy(cluster, endpoint, TIMEOUT_MS.proxied, signal);
     },
   };
@@ -141,10 +141,11 @@ const scrapeThroughApiProxy = async (
     : toProxyScrapeError(response);
 };
 
-const toProxyScrapeError = (failure: CallProblem): PodScrapeResult =>
-  failure.kind === 'forbidden' || failure.kind === 'unauthorised'
-    ? createScrapeError('forbidden', failure.message)
-    : createScrapeError('unreachable', failure.message, failure.kind === 'throttled' ? failure.retryAfterMs : null);
+const toProxyScrapeError = (failure: CallProblem): PodScrapeResult => {
+  if (failure.kind === 'forbidden' || failure.kind === 'unauthorised')
+    return createScrapeError('forbidden', failure.message);
+  return createScrapeError('unreachable', failure.message, failure.kind === 'throttled' ? failure.retryAfterMs : null);
+};
 
 const parseScrapeResponse = (status: number, body: string): PodScrapeResult => {
   const bytes = Buffer.byteLength(body);
@@ -173,133 +174,3 @@ const createResponseTooLargeError = (message: string): PodScrapeResult => ({
   ...createScrapeError('unreachable', message),
   bytes: MAX_SCRAPE_BODY_BYTES,
 });
-
-/** The address of a pod's metrics endpoint. */
-export interface PodMetricsEndpoint {
-  /** The pod's UID. The name is not enough, because a later pod may reuse it. */
-  readonly id: string;
-  readonly namespace: string;
-  readonly pod: string;
-  /** The container that declares the port, or else the first container. Empty if unknown. */
-  readonly container: string;
-  /** The pod's IP. Null if it has none yet, or if the address is reserved and must not be requested. */
-  readonly ip: string | null;
-  readonly scheme: 'http' | 'https';
-  readonly port: number;
-  /** The metrics path. It begins with a slash and contains no `..`, so it cannot escape the pod's proxy URL. */
-  readonly path: string;
-}
-
-/**
- * The location of the metrics endpoint, from the `scrape` input or from a PodMonitor or ServiceMonitor. Only a monitor
- * sets `scheme`.
- */
-export type ScrapeEndpointSpec = ScrapeSpec & { readonly scheme?: string };
-
-/** True if the pod's phase is Succeeded or Failed, so that it cannot be scraped. */
-export const hasPodTerminated = (pod: KubeObject): boolean =>
-  ['Succeeded', 'Failed'].includes(asBuiltInKind('Pod', pod).status?.phase ?? '');
-
-/**
- * Resolves a pod's metrics endpoint from its annotations or from the configured port. The error is a sentence that
- * names the pod.
- */
-export const resolvePodMetricsEndpoint = (
-  pod: KubeObject,
-  spec: ScrapeEndpointSpec,
-): Result<PodMetricsEndpoint, string> => {
-  const { metadata } = pod;
-  const ports = listPodPorts(pod);
-  const requested = spec.kind === 'port' ? ok({ scheme: 'http', ...spec }) : readScrapeAnnotations(pod, ports);
-  if (!requested.ok) return requested;
-  const { port: portSpec, path, scheme } = requested.value;
-  const portNumber = /^\d+$/.test(portSpec)
-    ? Number(portSpec)
-    : (ports.find(({ name }) => name === portSpec)?.port ?? null);
-  if (portNumber === null)
-    return problem(`Pod ${metadata.name} has no container port named "${portSpec}"${describeDeclaredPorts(ports)}.`);
-  if (portNumber < 1 || portNumber > 65_535)
-    return problem(`Pod ${metadata.name}: ${truncateForMessage(portSpec)} is not a valid port.`);
-  if (scheme !== 'http' && scheme !== 'https')
-    return problem(
-      `Pod ${metadata.name}: the scheme "${truncateForMessage(scheme)}" is not supported. Use http or https.`,
-    );
-  if (!isSafePodProxyPath(path))
-    return problem(`Pod ${metadata.name}: "${truncateForMessage(path)}" is not a valid metrics path.`);
-  const { container = getFirstContainerName(pod) } = ports.find(({ port }) => port === portNumber) ?? {};
-  const { uid = metadata.name, namespace = '' } = metadata;
-  return ok({
-    id: uid,
-    namespace,
-    pod: metadata.name,
-    container,
-    ip: getSafePodIp(pod),
-    scheme,
-    port: portNumber,
-    path,
-  });
-};
-
-/**
- * The `prometheus.io/*` annotations are only an example in the Prometheus documentation, but most Helm charts use them:
- * https://prometheus.io/docs/prometheus/latest/configuration/configuration/#kubernetes_sd_config
- */
-const readScrapeAnnotations = (
-  { metadata }: KubeObject,
-  ports: readonly PodPort[],
-): Result<{ readonly port: string; readonly path: string; readonly scheme: string }, string> => {
-  const getAnnotation = (name: string): string | undefined => {
-    const value = Object.entries(metadata.annotations ?? {}).find(([key]) => key === `prometheus.io/${name}`)?.[1];
-    return typeof value === 'string' ? value : undefined;
-  };
-  if (getAnnotation('scrape') === 'false')
-    return problem(`Pod ${metadata.name} has the annotation prometheus.io/scrape: "false".`);
-  const port =
-    getAnnotation('port') ?? (getAnnotation('scrape') !== undefined && ports.length === 1 ? ports[0]?.port : null);
-  if (port == null)
-    return problem(
-      `Pod ${metadata.name} does not declare a metrics endpoint in the annotations prometheus.io/port, prometheus.io/path and prometheus.io/scheme.`,
-    );
-  return ok({
-    port: String(port),
-    path: getAnnotation('path') ?? '/metrics',
-    scheme: getAnnotation('scheme') ?? 'http',
-  });
-};
-
-const truncateForMessage = (value: string): string => (value.length <= 60 ? value : `${value.slice(0, 59)}…`);
-
-const describeDeclaredPorts = (ports: readonly PodPort[]): string => {
-  const names = [...new Set(ports.map(({ name, port }) => name || String(port)))].slice(0, 10);
-  return names.length === 0 ? '; its containers declare no ports' : `; its ports are ${names.join(', ')}`;
-};
-
-const getFirstContainerName = (pod: KubeObject): string => asBuiltInKind('Pod', pod).spec?.containers[0]?.name ?? '';
-
-/**
- * Lists the address ranges that no pod has and that must never be requested. The HTTP client also blocks link-local and
- * cloud metadata addresses.
- */
-const createReservedAddressList = (): BlockList => {
-  const addresses = new BlockList();
-  for (const [network, bits] of [
-    ['0.0.0.0', 8],
-    ['127.0.0.0', 8],
-    ['224.0.0.0', 3],
-  ] as const)
-    addresses.addSubnet(network, bits, 'ipv4');
-  for (const [network, bits] of [
-    ['::', 127],
-    ['ff00::', 8],
-  ] as const)
-    addresses.addSubnet(network, bits, 'ipv6');
-  return addresses;
-};
-
-const RESERVED_ADDRESSES = createReservedAddressList();
-
-const getSafePodIp = (pod: KubeObject): string | null => {
-  const ip = asBuiltInKind('Pod', pod).status?.podIP ?? '';
-  const family = isIP(ip);
-  return family === 0 || RESERVED_ADDRESSES.check(ip, family === 4 ? 'ipv4' : 'ipv6') ? null : ip;
-};

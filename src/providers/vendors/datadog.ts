@@ -32,13 +32,16 @@ const buildResponseSchema = () =>
 const SINGLE_COUNT_QUERY = /^(?:sum|count):[\w.]+\{[^{}]*\}(?:\.as_count\(\))?$/;
 const METRIC_TERM = /\w+:[\w.]+\{[^{}]*\}(?:\s*by\s*\{[^{}]*\})?(\.as_(?:count|rate)\(\))?/g;
 
-const buildDatadogQuery = ({ text, use }: ProviderQuery, seconds: number, pod: string | undefined): string =>
-  use === 'count'
-    ? `${text.replace('.as_count()', '')}${pod ? ` by {${pod}}` : ''}.as_count().rollup(sum, ${seconds})`
-    : text.replace(
-        METRIC_TERM,
-        (metric, modifier) => `${metric}.rollup(${modifier === '.as_count()' ? 'sum, ' : ''}${seconds})`,
-      );
+const buildDatadogQuery = ({ text, use }: ProviderQuery, seconds: number, pod: string | undefined): string => {
+  if (use === 'count') {
+    const groupByPod = pod ? ` by {${pod}}` : '';
+    return `${text.replace('.as_count()', '')}${groupByPod}.as_count().rollup(sum, ${seconds})`;
+  }
+  return text.replace(
+    METRIC_TERM,
+    (metric, modifier) => `${metric}.rollup(${modifier === '.as_count()' ? 'sum, ' : ''}${seconds})`,
+  );
+};
 
 export const datadogVendor: CountProvider = {
   name: 'datadog',
@@ -72,7 +75,7 @@ export const datadogVendor: CountProvider = {
       ? null
       : 'must be one metric without `by` or functions, such as `sum:shop.requests{kube_deployment:{{deployment}}}`';
   },
-  ask: ({ queries, from, to, bucketMs, settings: { pod } }) => ({
+  buildRequest: ({ queries, from, to, bucketMs, settings: { pod } }) => ({
     path: '/api/v1/query',
     parameters: [
       ['from', from / 1000],
@@ -80,7 +83,7 @@ export const datadogVendor: CountProvider = {
       ['query', queries.map((query) => buildDatadogQuery(query, bucketMs / 1000, pod)).join(',')],
     ],
   }),
-  read: (body, { bucketMs, settings: { pod } }) => {
+  parseResponse: (body, { bucketMs, settings: { pod } }) => {
     const { status, error, series } = buildResponseSchema().parse(JSON.parse(body));
     if (status !== 'ok' || error) return createInvalidQueryError(error || status);
     const coarseSeries = series?.find(({ interval }) => (interval ?? 0) * 1000 > bucketMs);

@@ -123,19 +123,19 @@ export const elasticsearchVendor: CountProvider = {
     /\s(?:and|or|not)\s/.test(blankLuceneLiterals(text))
       ? 'Lucene treats lower-case `and`, `or` and `not` as search terms, so the query may match nothing. Use `AND`, `OR` and `NOT`'
       : null,
-  ask: (range) => {
-    const [path, body] = [`/${range.settings['index']}/_search`, toJsonRequestBody(buildSearchRequestBody(range))];
-    return range.isProxied
-      ? {
-          path,
-          parameters: [
-            ['source', body.text],
-            ['source_content_type', body.type],
-          ],
-        }
-      : { path, body };
+  buildRequest: (range) => {
+    const path = `/${range.settings['index']}/_search`;
+    const body = toJsonRequestBody(buildSearchRequestBody(range));
+    if (!range.isProxied) return { path, body };
+    return {
+      path,
+      parameters: [
+        ['source', body.text],
+        ['source_content_type', body.type],
+      ],
+    };
   },
-  read: (body, { queries }) => {
+  parseResponse: (body, { queries }) => {
     const {
       timed_out: isTimedOut,
       _shards: shards,

@@ -50,7 +50,7 @@ export const graphiteVendor: CountProvider = {
   settings: { pod: definePodNameSetting('2') },
   inCluster: true,
   perRequest: 12,
-  ask: ({ queries, from, to, bucketMs, settings: { pod } }) => ({
+  buildRequest: ({ queries, from, to, bucketMs, settings: { pod } }) => ({
     path: '/render',
     parameters: [
       ...queries.map(
@@ -64,11 +64,14 @@ export const graphiteVendor: CountProvider = {
       ['noCache', 'true'],
     ],
   }),
-  read: (body, { bucketMs }) => {
+  parseResponse: (body, { bucketMs }) => {
     const series = buildResponseSchema().parse(JSON.parse(body));
-    const steps = series.flatMap(({ datapoints: [first, second] }) => (first && second ? [second[1] - first[1]] : []));
-    const coarseStep = steps.find((seconds) => seconds * 1000 > bucketMs);
-    if (coarseStep !== undefined) return createCoarseResolutionError(coarseStep);
+    for (const { datapoints } of series) {
+      const [first, second] = datapoints;
+      if (first === undefined || second === undefined) continue;
+      const stepSeconds = second[1] - first[1];
+      if (stepSeconds * 1000 > bucketMs) return createCoarseResolutionError(stepSeconds);
+    }
     return ok(
       series.flatMap(({ target, datapoints }) =>
         datapoints.map(([value, at]) => ({

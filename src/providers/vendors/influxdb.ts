@@ -36,9 +36,13 @@ const buildInfluxQlStatement = (
     whereIndex < 0
       ? `${text}\nWHERE`
       : `${text.slice(0, whereIndex)} WHERE (${text.slice(whereIndex + ' where '.length)}\n) AND`;
-  // A counter's difference must be computed for each series separately, so such a query is grouped by all tags.
-  const groupByTags = /difference\s*\(/i.test(text) ? ', *' : pod ? `, "${pod}"` : '';
-  return `${prefix} time >= ${from}ms AND time < ${to}ms GROUP BY time(${bucketMs / 1000}s)${use === 'count' ? groupByTags : ''} fill(none)`;
+  let groupByTags = '';
+  if (use === 'count') {
+    // A counter's difference must be computed for each series separately, so such a query is grouped by all tags.
+    if (/difference\s*\(/i.test(text)) groupByTags = ', *';
+    else if (pod) groupByTags = `, "${pod}"`;
+  }
+  return `${prefix} time >= ${from}ms AND time < ${to}ms GROUP BY time(${bucketMs / 1000}s)${groupByTags} fill(none)`;
 };
 
 export const influxDbVendor: CountProvider = {
@@ -65,7 +69,7 @@ export const influxDbVendor: CountProvider = {
       ? 'remove time conditions, `GROUP BY`, `LIMIT` and subqueries. The time range and buckets are added automatically'
       : null;
   },
-  ask: (range) => ({
+  buildRequest: (range) => ({
     path: '/query',
     parameters: [
       ['db', range.settings['database'] ?? ''],
@@ -73,7 +77,7 @@ export const influxDbVendor: CountProvider = {
       ['q', range.queries.map((query) => buildInfluxQlStatement(query, range)).join(';')],
     ],
   }),
-  read: (body, { queries, settings: { pod = '' } }) => {
+  parseResponse: (body, { queries, settings: { pod = '' } }) => {
     const { results } = buildResponseSchema().parse(JSON.parse(body));
     const error = results.find((result) => result.error !== undefined)?.error;
     // When a request has several statements, InfluxDB 1.6.7 reports only "not executed", whatever stopped the first

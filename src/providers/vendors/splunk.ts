@@ -77,7 +77,7 @@ export const splunkVendor: CountProvider = {
       ? 'must return raw events, which the action counts. After `|`, only `search`, `where`, `regex`, `rex`, `eval`, `spath`, `fields` and `rename` are supported, without macros or subsearches'
       : null;
   },
-  ask: (range) => {
+  buildRequest: (range) => {
     const time = { earliest_time: `${range.from / 1000}`, latest_time: `${range.to / 1000}` };
     const form = new URLSearchParams({
       search: buildSplunkSearch(range),
@@ -91,13 +91,11 @@ export const splunkVendor: CountProvider = {
       body: { type: 'application/x-www-form-urlencoded', text: form.toString() },
     };
   },
-  read: (body) => {
+  parseResponse: (body) => {
     const { preview, messages, results } = buildResponseSchema().parse(JSON.parse(body));
     const problemMessage = messages.find(({ type }) => ['FATAL', 'ERROR', 'WARN'].includes(type));
-    if (problemMessage !== undefined)
-      return (problemMessage.type === 'FATAL' ? createInvalidQueryError : createPartialResponseError)(
-        problemMessage.text,
-      );
+    if (problemMessage?.type === 'FATAL') return createInvalidQueryError(problemMessage.text);
+    if (problemMessage !== undefined) return createPartialResponseError(problemMessage.text);
     if (preview) return createPartialResponseError('the results are a preview');
     return ok(
       results.map((row) => ({

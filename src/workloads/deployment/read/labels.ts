@@ -24,11 +24,17 @@ export const buildCanaryLabelValue = (value: string): string =>
 /** An extra label for the canary's pods, used when none of stable's labels can be given a different value. */
 export const CANARY_LABEL: Labels = { [`${ANNOTATION_PREFIX}track`]: 'canary' };
 
+/** The Service or Deployment that a label selector belongs to. */
+export interface SelectorOwner {
+  readonly kind: 'Service' | 'Deployment';
+  readonly name: string;
+}
+
 export interface LabelConstraints {
   /** The labels of stable's pods. The canary's pods get the same labels, except for those that are changed. */
   readonly labels: Labels;
-  /** Selectors that must not match the canary's pods. `what` names the selector's owner in messages. */
-  readonly avoid: readonly { readonly what: string; readonly selector: LabelSelector }[];
+  /** Selectors that must not match the canary's pods. */
+  readonly avoid: readonly { readonly owner: SelectorOwner; readonly selector: LabelSelector }[];
   /** Selectors that must still match the canary's pods. */
   readonly keep: readonly LabelSelector[];
   /** Label keys that are tried first when a value has to change. */
@@ -37,8 +43,8 @@ export interface LabelConstraints {
 
 export type RelabelResult =
   | { readonly kind: 'found'; readonly relabel: Labels }
-  /** No change of label values stops the selector of the object named in `what` from matching. */
-  | { readonly kind: 'impossible'; readonly what: string };
+  /** No change of label values stops the selector of `owner` from matching. */
+  | { readonly kind: 'impossible'; readonly owner: SelectorOwner };
 
 /**
  * An exact search over up to four labels takes at most a few thousand tries in any real namespace. Beyond that, the
@@ -49,7 +55,10 @@ const MAX_EXACT_SEARCH_DEPTH = 4;
 const listChangeableLabelKeys = (constraints: LabelConstraints): readonly string[] => {
   const requiredKeys = new Set(constraints.keep.flatMap(listSelectorKeys));
   // `app.kubernetes.io/instance` is changed last, because people and dashboards use it to find a pod's release.
-  const rankKey = (key: string): number => (key === INSTANCE_LABEL ? 2 : constraints.prefer.includes(key) ? 0 : 1);
+  const rankKey = (key: string): number => {
+    if (key === INSTANCE_LABEL) return 2;
+    return constraints.prefer.includes(key) ? 0 : 1;
+  };
   return Object.keys(constraints.labels)
     .filter((key) => !requiredKeys.has(key))
     .sort((a, b) => rankKey(a) - rankKey(b) || (a < b ? -1 : 1));
@@ -98,16 +107,17 @@ const searchLabelChangesGreedily = (
   const remaining = listStillMatchingSelectors(constraints, changes);
   const [firstMatch] = remaining;
   if (firstMatch === undefined) return { kind: 'found', relabel: changes };
-  const choices = listLabelChangesAvoidingSelector(firstMatch.selector, constraints, keys, changes);
-  const best = choices
-    .map((next) => ({ next, left: listStillMatchingSelectors(constraints, next).length }))
-    .reduce<{ next: Labels; left: number } | null>(
-      (bestSoFar, candidate) => (bestSoFar === null || candidate.left < bestSoFar.left ? candidate : bestSoFar),
-      null,
-    );
-  return best === null
-    ? { kind: 'impossible', what: firstMatch.what }
-    : searchLabelChangesGreedily(constraints, keys, best.next);
+  let bestChanges: Labels | null = null;
+  let fewestMatches = Number.POSITIVE_INFINITY;
+  for (const candidate of listLabelChangesAvoidingSelector(firstMatch.selector, constraints, keys, changes)) {
+    const matchCount = listStillMatchingSelectors(constraints, candidate).length;
+    if (matchCount < fewestMatches) {
+      bestChanges = candidate;
+      fewestMatches = matchCount;
+    }
+  }
+  if (bestChanges === null) return { kind: 'impossible', owner: firstMatch.owner };
+  return searchLabelChangesGreedily(constraints, keys, bestChanges);
 };
 
 /**
