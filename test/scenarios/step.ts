@@ -1,5 +1,5 @@
 // Runs the workflow step of a scenario or a table row, and checks its output.
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect } from 'vitest';
@@ -20,12 +20,16 @@ const fillPlaceholders = (texts: StepInputs, values: StepInputs): StepInputs => 
   return Object.fromEntries(Object.entries(texts).map(([name, text]) => [name, fill(text)]));
 };
 
+let workspaceCount = 0;
+
 export const runScenarioStep = async (
   step: ScenarioStep,
   placeholders: StepInputs,
   release: Shop['release'],
 ): Promise<ReleaseRun> => {
-  const workspace = mkdtempSync(join(tmpdir(), 'scenario-'));
+  // `mkdtemp` is not used, because the action masks some of its names as secrets, so that recordings would differ.
+  const workspace = join(tmpdir(), `scenario-${process.pid}-${++workspaceCount}`);
+  mkdirSync(workspace);
   const values = { ...placeholders, workspace };
   try {
     for (const [path, text] of Object.entries(fillPlaceholders(step.files, values))) {
