@@ -14,7 +14,7 @@ import {
   type ObjectRef,
   POD,
 } from '../kube/objects/objects.ts';
-import { findPermanentStartFailure } from '../kube/objects/pod-start.ts';
+import { findContainerThatCannotStart } from '../kube/objects/pod-start.ts';
 import { hasPodFinished, listContainerStatuses } from '../kube/objects/pods.ts';
 import type { Clock } from '../ports/clock.ts';
 import type { CallResult, Cluster } from '../ports/cluster.ts';
@@ -153,7 +153,7 @@ const readPulledDigest = (pod: KubeObject): Result<string, string> | null => {
   if (digest !== null) return ok(digest);
   const isPullOver = id !== '' || hasPodFinished(pod) || status?.state?.waiting?.reason === 'CreateContainerError';
   const { message = 'the node does not report a registry digest' } = asBuiltInKind('Pod', pod).status ?? {};
-  const reason = findPermanentStartFailure([pod])?.replace(/^container pull: /, '') ?? (isPullOver ? message : null);
+  const reason = findContainerThatCannotStart([pod])?.reason ?? (isPullOver ? message : null);
   return reason === null ? null : problem(toSanitizedLine(reason));
 };
 

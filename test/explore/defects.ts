@@ -196,8 +196,8 @@ export const DEFECTS: readonly Defect[] = [
     name: 'failures are not counted',
     file: 'src/providers/prometheus/sample.ts',
     // The defect also drops the 5xx series of `requests`, which would otherwise still reveal the failures.
-    find: 'requests: requestSeries,\n      failures: toCounterSeries(failures.value.series, replicaLabels),',
-    put: 'requests: requestSeries.filter(({ id }) => !/"5[0-9]{2}"/.test(id)),\n      failures: [],',
+    find: 'requests: requestSeries, failures: failureSeries',
+    put: 'requests: requestSeries.filter(({ id }) => !/"5[0-9]{2}"/.test(id)), failures: []',
   },
   {
     name: 'secrets are not masked',

@@ -52,16 +52,24 @@ const describePermanentContainerError = (status: ContainerStatus, hasReadyPod: b
 };
 
 /**
- * Returns the reason why one of these pods will never start: an image that is missing or denied, or a crash loop while
- * no pod is ready. Returns null if the pods may still start. The result is one line of untrusted text.
+ * Finds a container that will never start, because its image is missing or denied, or because it is in a crash loop
+ * while no pod is ready. Returns null if the pods may still start. `reason` is one line of untrusted text.
  */
-export const findPermanentStartFailure = (pods: readonly KubeObject[]): string | null => {
+export const findContainerThatCannotStart = (
+  pods: readonly KubeObject[],
+): { readonly name: string; readonly reason: string } | null => {
   const livePods = pods.filter(({ metadata }) => metadata.deletionTimestamp === undefined);
   const hasReadyPod = livePods.some(isReadyConditionTrue);
   for (const container of livePods.flatMap(listContainerStatuses)) {
-    const why = describePermanentContainerError(container, hasReadyPod);
-    if (why === null) continue;
-    return `container ${container.name ?? '?'}: ${why}`.replace(/\s+/g, ' ').slice(0, MAX_REASON_LENGTH);
+    const reason = describePermanentContainerError(container, hasReadyPod);
+    if (reason !== null) return { name: container.name ?? '?', reason: reason.replace(/\s+/g, ' ') };
   }
   return null;
+};
+
+/** Returns one line of untrusted text that explains why a pod will never start, or null if all may still start. */
+export const findPermanentStartFailure = (pods: readonly KubeObject[]): string | null => {
+  const container = findContainerThatCannotStart(pods);
+  if (container === null) return null;
+  return `container ${container.name}: ${container.reason}`.slice(0, MAX_REASON_LENGTH);
 };
