@@ -1,5 +1,0 @@
-file: |
-  approvers:
-    - octocat
-    - acme/sre
-    - ""

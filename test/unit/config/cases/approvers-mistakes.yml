@@ -1,8 +1,0 @@
-inputs:
-  approvers: |
-    octocat, acme/sre
-    @acme/sre
-    dependabot[bot], , @
-    mona lisa
-    octocat@example.com, -dash
-    aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa

@@ -1,1 +1,0 @@
-inputs: { checks: "/healthz, /ready" }

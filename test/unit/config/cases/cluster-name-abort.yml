@@ -1,2 +1,0 @@
-# What a cluster is called must not keep anybody from returning the traffic.
-inputs: { command: abort, cluster-name: "-eu" }

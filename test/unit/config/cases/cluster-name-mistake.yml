@@ -1,3 +1,0 @@
-inputs: { cluster-name: "EU West --> <b>" }
-file: |
-  cluster-name: eu

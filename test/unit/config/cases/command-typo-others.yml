@@ -1,7 +1,0 @@
-inputs:
-  command: promotte
-  deployment: Check_Out
-  service: Shop_1
-  namespace: "*"
-  prometheus: prometheus:9090
-  until: soon

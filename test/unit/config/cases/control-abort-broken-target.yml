@@ -1,6 +1,0 @@
-bare: true
-inputs:
-  command: 'abort'
-file: |
-  deployment: checkout
-  weights: [5, 10

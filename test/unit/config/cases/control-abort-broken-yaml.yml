@@ -1,4 +1,0 @@
-inputs:
-  command: 'abort'
-file: |
-  weights: [5, 10

@@ -1,5 +1,0 @@
-inputs:
-  command: abort
-unknown: [confg]
-file: |
-  deployment: cart

@@ -1,6 +1,0 @@
-bare: true
-inputs:
-  command: abort
-unknown: [confg]
-file: |
-  deployment: cart

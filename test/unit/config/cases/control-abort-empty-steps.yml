@@ -1,3 +1,0 @@
-inputs:
-  command: abort
-  steps: "# none yet"

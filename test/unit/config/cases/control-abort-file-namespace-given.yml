@@ -1,5 +1,0 @@
-inputs:
-  command: 'abort'
-  namespace: 'shop'
-file: |
-  namespace: store

@@ -1,7 +1,0 @@
-bare: true
-inputs:
-  command: 'abort'
-  deployment: 'checkout'
-file: |
-  deploymnet: cart
-  namespace: shop

@@ -1,5 +1,0 @@
-bare: true
-inputs:
-  command: 'abort'
-file: |
-  deploymnet: checkout

@@ -1,4 +1,0 @@
-inputs:
-  command: 'abort'
-  prometheus: 'https://metrics.example.com'
-  prometheus-headers: 'Authorization'

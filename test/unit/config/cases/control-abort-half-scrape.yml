@@ -1,6 +1,0 @@
-inputs:
-  image: ""
-  command: abort
-  scrape: "/metrics"
-  scrape-router: service://traefik
-  odds: sure

@@ -1,3 +1,0 @@
-inputs:
-  command: 'abort'
-unknown: [namespcae, kube-config, tokn]

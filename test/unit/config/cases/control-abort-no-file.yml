@@ -1,3 +1,0 @@
-inputs:
-  command: 'abort'
-fileIssue: '`deploy/canary.yml` does not exist in the workspace'

@@ -1,6 +1,0 @@
-bare: true
-inputs:
-  command: 'abort'
-file: |
-  deployment: checkout
-  deployment: cart

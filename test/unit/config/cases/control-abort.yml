@@ -1,7 +1,0 @@
-bare: true
-inputs:
-  command: 'abort'
-  deployment: 'checkout'
-  namespace: 'shop'
-  fail-on-rollback: 'false'
-  pod-logs: 'off'

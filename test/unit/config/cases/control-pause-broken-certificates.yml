@@ -1,5 +1,0 @@
-inputs:
-  command: 'pause'
-  prometheus: 'https://metrics.example.com'
-file: |
-  prometheus-ca: [1]

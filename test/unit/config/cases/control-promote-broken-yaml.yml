@@ -1,4 +1,0 @@
-inputs:
-  command: 'promote'
-file: |
-  weights: [5, 10

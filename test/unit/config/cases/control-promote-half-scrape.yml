@@ -1,5 +1,0 @@
-inputs:
-  image: ""
-  command: promote
-  scrape: "/metrics"
-  odds: sure

@@ -1,5 +1,0 @@
-inputs:
-  command: promote
-  deployment: Check_Out
-  service: Shop_1
-  namespace: Shop

@@ -1,4 +1,0 @@
-inputs:
-  command: 'resume'
-file: |
-  until: 20

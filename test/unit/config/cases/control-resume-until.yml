@@ -1,5 +1,0 @@
-inputs:
-  command: 'resume'
-  until: '50'
-file: |
-  until: 20

@@ -1,5 +1,0 @@
-bare: true
-inputs:
-  command: 'status'
-file: |
-  weights: [5, 10

@@ -1,4 +1,0 @@
-bare: true
-inputs:
-  command: 'status'
-  deployment: 'Check_Out'

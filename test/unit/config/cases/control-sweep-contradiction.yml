@@ -1,5 +1,0 @@
-bare: true
-inputs:
-  command: 'sweep'
-  namespace: '*'
-  deployment: 'checkout'

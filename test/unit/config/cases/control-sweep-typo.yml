@@ -1,4 +1,0 @@
-bare: true
-inputs:
-  command: 'sweep'
-unknown: [deploymnet]

@@ -1,1 +1,0 @@
-inputs: { deployment: ksvc/checkout }

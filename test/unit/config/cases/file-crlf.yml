@@ -1,1 +1,0 @@
-file: "weights: 5\r\ninterval: 60\r\n"

@@ -1,3 +1,0 @@
-file: |
-  metrics:
-  	- name: a

@@ -1,2 +1,0 @@
-file: |
-  prometheus: https://prometheus.example.com?api_key=t0ps3cret

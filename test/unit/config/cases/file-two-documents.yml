@@ -1,4 +1,0 @@
-file: |
-  weights: 5
-  ---
-  weights: 6

@@ -1,3 +1,0 @@
-file: |
-  with:
-    deployment: checkout

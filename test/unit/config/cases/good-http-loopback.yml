@@ -1,3 +1,0 @@
-inputs:
-  prometheus: http://127.0.0.1:9090
-  prometheus-headers: "Authorization: Bearer abc"

@@ -1,3 +1,0 @@
-inputs:
-  command: "plan"
-  route: "replicas"

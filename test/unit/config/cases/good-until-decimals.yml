@@ -1,3 +1,0 @@
-inputs:
-  weights: '0.5, 12.5'
-  until: '12.50'

@@ -1,6 +1,0 @@
-inputs:
-  until: 'promotion'
-  approvers: |
-    @Octocat, hubot
-    @octocat,
-    mona_acme

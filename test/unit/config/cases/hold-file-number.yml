@@ -1,3 +1,0 @@
-file: |
-  until: 20
-  hold: 60

@@ -1,2 +1,0 @@
-inputs:
-  hold: '0s'

@@ -1,2 +1,0 @@
-inputs:
-  image: ghcr.io/acme/checkout:feature/login

@@ -1,2 +1,0 @@
-inputs:
-  image: "***.dkr.ecr.***.amazonaws.com/web:2"

@@ -1,3 +1,0 @@
-# `cut -d: -f2` before.
-inputs:
-  image: "ghcr.io/acme/checkout@aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"

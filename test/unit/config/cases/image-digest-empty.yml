@@ -1,3 +1,0 @@
-# The build pushed nothing.
-inputs:
-  image: "ghcr.io/acme/checkout@"

@@ -1,2 +1,0 @@
-inputs:
-  image: "https://ghcr.io/acme/checkout:1"

@@ -1,2 +1,0 @@
-inputs:
-  image: "ghcr.io/acme/web:Web v0.4.0"

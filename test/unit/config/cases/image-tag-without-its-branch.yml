@@ -1,2 +1,0 @@
-inputs:
-  image: "ghcr.io/acme/web:-02e9f5e"

@@ -1,2 +1,0 @@
-inputs:
-  image: "ghcr.io/Acme/Checkout:V1"

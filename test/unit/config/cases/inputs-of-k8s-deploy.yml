@@ -1,4 +1,0 @@
-unknown: [percentage, traffic-split-method, images]
-inputs:
-  deployment: checkout
-  strategy: basic

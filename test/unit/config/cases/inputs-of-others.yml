@@ -1,1 +1,0 @@
-unknown: [action, stepWeight, image_tag, container, app-name, values, ingress, dry_run, wait, kube_config_data, prometheus-url, token, error-threshold, bake-time, health-url, baseline-and-canary-replicas, prometheus-password]

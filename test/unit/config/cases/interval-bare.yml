@@ -1,2 +1,0 @@
-inputs:
-  interval: "60"

@@ -1,2 +1,0 @@
-file: |
-  interval: 60

@@ -1,4 +1,0 @@
-inputs:
-  image: ghcr.io/acme/checkout:1.4.2
-  deployment: checkout
-  keep-stable: 1h

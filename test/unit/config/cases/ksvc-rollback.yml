@@ -1,1 +1,0 @@
-inputs: { command: rollback, deployment: services.serving.knative.dev/checkout, image: '' }

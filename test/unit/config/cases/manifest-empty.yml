@@ -1,4 +1,0 @@
-inputs:
-  manifest: k8s/checkout.yaml
-workspace:
-  k8s/checkout.yaml: "# nothing"

@@ -1,2 +1,0 @@
-inputs:
-  manifest: k8s/checkout.yaml

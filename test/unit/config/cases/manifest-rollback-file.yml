@@ -1,6 +1,0 @@
-bare: true
-inputs:
-  command: rollback
-  deployment: checkout
-file: |
-  manifest: k8s/checkout.yaml

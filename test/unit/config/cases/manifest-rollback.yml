@@ -1,5 +1,0 @@
-bare: true
-inputs:
-  command: rollback
-  deployment: checkout
-  manifest: k8s/checkout.yaml

@@ -1,3 +1,0 @@
-file: |
-  metrics:
-    - { preset: istio, bound: 250ms }

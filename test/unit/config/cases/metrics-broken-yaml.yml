@@ -1,5 +1,0 @@
-inputs:
-  metrics: |
-    - name: errors
-      query: "up
-      max: 1

@@ -1,5 +1,0 @@
-inputs:
-  metrics: |
-    preset: auto
-    ceiling: 2
-    maks: 1

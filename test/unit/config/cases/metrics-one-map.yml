@@ -1,5 +1,0 @@
-# The only metric, without `- `.
-inputs:
-  metrics: |
-    preset: auto
-    ceiling: 2%

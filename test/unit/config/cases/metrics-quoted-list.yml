@@ -1,4 +1,0 @@
-file: |
-  metrics: |
-    - name: errors
-      query: up

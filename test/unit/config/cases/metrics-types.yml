@@ -1,2 +1,0 @@
-inputs:
-  metrics: "- name: limits\n  query: up{pod=~\"{{pods}}\"}\n  max: 0.5s\n  min: \"1\"\n  max-increase: 20\n- name: increase\n  query: up{pod=~\"{{pods}}\"}\n  max-increase: \"0.2\"\n  failure-limit: 1.5\n  every: 10\n- name: limits\n  query: up{pod=~\"{{pods}}\"}\n  min: 2\n  max: 1\n  on-no-data: wiat\n  dry-run: yes\n- name: [list]\n  query: {a: b}\n  max: .nan\n- name: slow\n  query: up{pod=~\"{{pods}}\"}\n  max: 1\n  every: 500ms\n"

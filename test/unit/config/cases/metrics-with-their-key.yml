@@ -1,6 +1,0 @@
-inputs:
-  metrics: |
-    metrics:
-      - auto
-      - preset: http
-        ceiling: many

@@ -1,5 +1,0 @@
-file: |
-  min-requests: 0
-  require-evidence: "x"
-  metrics:
-    - preset: http

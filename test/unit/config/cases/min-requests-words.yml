@@ -1,2 +1,0 @@
-inputs:
-  min-requests: "20.5"

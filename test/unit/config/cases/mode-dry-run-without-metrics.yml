@@ -1,2 +1,0 @@
-inputs:
-  mode: dry-run

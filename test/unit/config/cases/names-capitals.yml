@@ -1,2 +1,0 @@
-inputs:
-  deployment: "MyCheckoutService2"

@@ -1,1 +1,0 @@
-inputs: { deployment: k8s/deployment.yaml, route: traefik, service: checkout.other, namespace: shop, command: dry-run }

@@ -1,2 +1,0 @@
-inputs:
-  deployment: "do_fra1_k8s_shop"

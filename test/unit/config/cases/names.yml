@@ -1,4 +1,0 @@
-inputs:
-  deployment: "Checkout"
-  service: "check_out"
-  namespace: "a.b"

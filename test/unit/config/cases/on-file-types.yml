@@ -1,4 +1,0 @@
-file: |
-  on-cancel: true
-  on-expired: [resume]
-  self-approval: 1

@@ -1,3 +1,0 @@
-inputs:
-  on-cancel: 'rolback'
-  on-expired: 'resum'

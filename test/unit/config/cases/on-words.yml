@@ -1,4 +1,0 @@
-file: |
-  on-cancel: finish
-  on-expired: keep
-  self-approval: maybe

@@ -1,4 +1,0 @@
-inputs:
-  image: ghcr.io/acme/checkout:2
-  deployment: checkout
-  preview: "header X-Canary: yes"

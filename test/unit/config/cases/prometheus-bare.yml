@@ -1,2 +1,0 @@
-inputs:
-  prometheus: "prometheus:9090"

@@ -1,3 +1,0 @@
-inputs:
-  prometheus: "https://u:p@x"
-  prometheus-headers: "Authorization: Bearer x"

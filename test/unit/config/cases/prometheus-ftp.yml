@@ -1,2 +1,0 @@
-inputs:
-  prometheus: "ftp://user:t0ps3cret@x"

@@ -1,2 +1,0 @@
-inputs:
-  prometheus: "service://monitoring/thanos:http/prefix/?partial_response=false"

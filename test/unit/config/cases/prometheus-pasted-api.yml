@@ -1,1 +1,0 @@
-inputs: { prometheus: "https://prometheus.example/prom/api/v1/query" }

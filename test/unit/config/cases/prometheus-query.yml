@@ -1,2 +1,0 @@
-inputs:
-  prometheus: "https://x/?a=1"

@@ -1,2 +1,0 @@
-inputs:
-  prometheus: service://prometheus.monitoring.svc:9090/prometheus

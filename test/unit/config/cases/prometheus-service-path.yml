@@ -1,2 +1,0 @@
-inputs:
-  prometheus: "service://monitoring/prometheus:9090/../../../secrets?token=t0ps3cret"

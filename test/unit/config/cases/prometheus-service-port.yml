@@ -1,2 +1,0 @@
-inputs:
-  prometheus: "service://monitoring/prometheus"

@@ -1,2 +1,0 @@
-inputs:
-  prometheus: "http://prometheus.example.com?token=t0ps3cret"

@@ -1,3 +1,0 @@
-file: |
-  weights: 5, 50, 100
-  promote-at: last-step

@@ -1,3 +1,0 @@
-inputs:
-  promote-at: last-step
-  weights: 5, 20, 50

@@ -1,3 +1,0 @@
-inputs:
-  route: replicas
-  promote-at: last-step

@@ -1,2 +1,0 @@
-inputs:
-  promote-at: last step

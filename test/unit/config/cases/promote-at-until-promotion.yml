@@ -1,3 +1,0 @@
-inputs:
-  promote-at: last-step
-  until: promotion

@@ -1,5 +1,0 @@
-file: |
-  metrics:
-    - name: escaped
-      query: "sum(up{pod=~\"{{pods}}\"}) +"
-      min: 1

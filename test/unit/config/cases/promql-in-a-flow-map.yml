@@ -1,3 +1,0 @@
-file: |
-  metrics:
-    - { name: queue, query: max(queue{pod=~"{{pods}}"}), max: 1 }

@@ -1,3 +1,0 @@
-inputs:
-  require-evidence: "101"
-  metrics: "- preset: http"

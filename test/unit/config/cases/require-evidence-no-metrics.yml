@@ -1,2 +1,0 @@
-inputs:
-  require-evidence: "3"

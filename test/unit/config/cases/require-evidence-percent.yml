@@ -1,3 +1,0 @@
-inputs:
-  require-evidence: 20%
-  metrics: "- preset: http"

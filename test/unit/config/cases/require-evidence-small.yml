@@ -1,3 +1,0 @@
-inputs:
-  require-evidence: 1x
-  metrics: "- preset: http"

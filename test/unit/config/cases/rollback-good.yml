@@ -1,5 +1,0 @@
-bare: true
-inputs:
-  command: 'rollback'
-  deployment: 'checkout'
-  until: '50'

@@ -1,3 +1,0 @@
-bare: true
-inputs:
-  command: 'rollback'

@@ -1,1 +1,0 @@
-inputs: { route: auto, weights: 10 -> 50 -> 100 }

@@ -1,2 +1,0 @@
-inputs:
-  route: "service.serving.knative.dev/checkout"

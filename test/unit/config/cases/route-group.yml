@@ -1,2 +1,0 @@
-inputs:
-  route: "VirtualService.networking.istio.io/a\nvirtualservices.networking.istio.io/b"

@@ -1,2 +1,0 @@
-inputs:
-  route: "httproute/a\nvs/b"

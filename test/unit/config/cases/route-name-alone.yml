@@ -1,1 +1,0 @@
-inputs: { route: checkout }

@@ -1,2 +1,0 @@
-inputs:
-  route: "service/checkout\nsvc/checkout\nservice"

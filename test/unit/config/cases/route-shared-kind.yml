@@ -1,2 +1,0 @@
-inputs:
-  route: "ingress/checkout"

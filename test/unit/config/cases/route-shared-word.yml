@@ -1,2 +1,0 @@
-inputs:
-  route: "Ingress.networking.k8s.io/checkout"

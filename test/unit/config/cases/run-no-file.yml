@@ -1,2 +1,0 @@
-bare: true
-fileIssue: '`deploy/canary.yml` does not exist in the workspace'

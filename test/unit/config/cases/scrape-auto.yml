@@ -1,7 +1,0 @@
-bare: true
-inputs:
-  image: a:1
-  deployment: checkout
-  metrics: "- preset: auto"
-file: |
-  scrape: auto

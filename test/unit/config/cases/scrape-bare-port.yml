@@ -1,3 +1,0 @@
-inputs:
-  scrape: "9102"
-  metrics: "- preset: http"

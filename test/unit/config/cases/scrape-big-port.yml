@@ -1,3 +1,0 @@
-inputs:
-  scrape: ":70000"
-  metrics: "- preset: http"

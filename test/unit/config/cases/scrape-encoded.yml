@@ -1,3 +1,0 @@
-inputs:
-  scrape: ":9102/metrics/%2e%2e/admin"
-  metrics: "- preset: http"

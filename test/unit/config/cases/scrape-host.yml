@@ -1,3 +1,0 @@
-inputs:
-  scrape: "checkout:9102/metrics"
-  metrics: "- preset: http"

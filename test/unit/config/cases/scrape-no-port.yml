@@ -1,3 +1,0 @@
-inputs:
-  scrape: "/metrics"
-  metrics: "- preset: http"

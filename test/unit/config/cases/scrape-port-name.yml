@@ -1,3 +1,0 @@
-inputs:
-  scrape: ":HTTP/metrics"
-  metrics: "- preset: http"

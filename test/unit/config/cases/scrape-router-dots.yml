@@ -1,3 +1,0 @@
-inputs:
-  scrape-router: "service://traefik/traefik:9100/.."
-  metrics: "- preset: traefik"

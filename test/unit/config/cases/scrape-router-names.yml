@@ -1,3 +1,0 @@
-inputs:
-  scrape-router: "service://Traefik/traefik:9100"
-  metrics: "- preset: traefik"

@@ -1,3 +1,0 @@
-inputs:
-  scrape-router: "service://traefik:9100/metrics"
-  metrics: "- preset: traefik"

@@ -1,3 +1,0 @@
-inputs:
-  scrape-router: "service://traefik/traefik/metrics"
-  metrics: "- preset: traefik"

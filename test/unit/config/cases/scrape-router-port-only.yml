@@ -1,3 +1,0 @@
-inputs:
-  scrape-router: ":9100/metrics"
-  metrics: "- preset: traefik"

@@ -1,3 +1,0 @@
-inputs:
-  scrape-router: "of"
-  metrics: "- preset: traefik"

@@ -1,3 +1,0 @@
-inputs:
-  scrape-router: "https://traefik.example.com/metrics"
-  metrics: "- preset: traefik"

@@ -1,3 +1,0 @@
-inputs:
-  scrape: "atuo"
-  metrics: "- preset: http"

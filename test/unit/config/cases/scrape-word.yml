@@ -1,3 +1,0 @@
-inputs:
-  scrape: "yes"
-  metrics: "- preset: http"

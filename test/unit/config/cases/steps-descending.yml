@@ -1,2 +1,0 @@
-inputs:
-  steps: "- weight: 20\n- weight: 10\n"

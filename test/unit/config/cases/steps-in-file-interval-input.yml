@@ -1,4 +1,0 @@
-inputs:
-  interval: 10s
-file: |
-  steps: [{weight: 5}]

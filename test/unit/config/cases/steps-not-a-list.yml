@@ -1,2 +1,0 @@
-inputs:
-  steps: "weight: 5"

@@ -1,2 +1,0 @@
-inputs:
-  timeout: "4m"

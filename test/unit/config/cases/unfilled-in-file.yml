@@ -1,4 +1,0 @@
-bare: true
-file: |
-  image: ghcr.io/acme/checkout:${{ github.sha }}
-  deployment: ${{ vars.NAME }}

@@ -1,1 +1,0 @@
-unknown: [weigths, xyzzy, wieghts]

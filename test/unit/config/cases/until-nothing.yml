@@ -1,3 +1,0 @@
-file: |
-  weights: 5, 10
-  until:

@@ -1,5 +1,0 @@
-inputs:
-  steps: |
-    - weight: 7.5
-    - weight: 30
-  until: '7'

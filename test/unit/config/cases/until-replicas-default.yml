@@ -1,3 +1,0 @@
-inputs:
-  route: 'replicas'
-  until: '80'

@@ -1,3 +1,0 @@
-inputs:
-  weights: '20, 10'
-  until: '15'

@@ -1,4 +1,0 @@
-file: |
-  hold: forever
-  lock-wait: none
-  approval-timeout: 1 hour

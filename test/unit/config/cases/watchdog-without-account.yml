@@ -1,2 +1,0 @@
-inputs:
-  watchdog-image: 'kubectl@sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef'

@@ -1,3 +1,0 @@
-inputs:
-  watchdog-service-account: 'watchdog'
-  watchdog-after: '2m'

@@ -1,3 +1,0 @@
-inputs:
-  route: "replicas"
-  weights: "50, 100"

@@ -1,2 +1,0 @@
-file: |
-  weights: {a: 1}

@@ -1,1 +1,0 @@
-inputs: { weights: "0.05; 0.2" }

@@ -1,2 +1,0 @@
-inputs:
-  weights: "0"
