@@ -6,8 +6,15 @@ import { expectScenarioOutput, runScenarioStep } from './step.ts';
 
 const ROWS = loadConfigTable();
 
-const runConfigRow = (row: ScenarioStep): Promise<ReleaseRun> =>
-  runScenarioStep(row, { store: 'http://prometheus.example:9090' }, runActionWithoutCluster);
+const runsByRow = new Map<ScenarioStep, Promise<ReleaseRun>>();
+
+/** Runs a row once, although both its own test and the golden file's test read the result. */
+const runConfigRow = (row: ScenarioStep): Promise<ReleaseRun> => {
+  const run =
+    runsByRow.get(row) ?? runScenarioStep(row, { store: 'http://prometheus.example:9090' }, runActionWithoutCluster);
+  runsByRow.set(row, run);
+  return run;
+};
 
 for (const row of ROWS)
   test(`${row.name}: ${row.scenario}`, async () =>
