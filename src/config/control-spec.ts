@@ -1,7 +1,8 @@
 import type { Position } from '../findings/finding.ts';
 import type { ControlSpec, Until } from '../model/spec.ts';
 import { isNamespaceWideCommand } from './inputs/commands.ts';
-import { findInputDefinition, INPUTS } from './inputs/inputs.ts';
+import type { InputName } from './inputs/inputs.ts';
+import { findInputDefinition, INPUT_NAMES } from './inputs/inputs.ts';
 import type { ParsedInputs } from './parsed-inputs.ts';
 import { readValidMetricSources } from './providers/providers.ts';
 import { buildExternalControlSpec } from './release/external-controller.ts';
@@ -84,8 +85,19 @@ const readResumeUntil = (reader: ConfigReader, parts: ParsedInputs, command: Con
   command === 'resume' && reader.getInput('until')?.source === 'input' ? parts.conduct.until : null;
 
 /** The inputs that identify the rollout and its cluster. */
-const TARGET_INPUT_NAMES = ['command', 'deployment', 'namespace', 'kubeconfig', 'context'];
-const INPUT_NAMES = INPUTS.map(({ name }) => name);
+const TARGET_INPUT_NAMES: readonly string[] = [
+  'command',
+  'deployment',
+  'namespace',
+  'kubeconfig',
+  'context',
+] satisfies InputName[];
+const STATUS_PAGE_INPUT_NAMES: readonly string[] = [
+  'page',
+  'page-history',
+  'cluster-name',
+  'clusters',
+] satisfies InputName[];
 
 export interface ConfigSources {
   /** The names of the inputs that are set in the workflow. */
@@ -135,4 +147,4 @@ const affectsEnvironmentSelection = ({ file, path }: Position, isInFile: boolean
 
 /** Returns true for an error in the status page's inputs. If `page` is set, such an error fails `command: status`. */
 export const affectsStatusPage = ({ file }: Position, inputs: ConfigSources['inputs']): boolean =>
-  inputs.includes('page') && ['page', 'page-history', 'cluster-name', 'clusters'].includes(file);
+  inputs.includes('page') && STATUS_PAGE_INPUT_NAMES.includes(file);

@@ -16,7 +16,8 @@ import {
 import { parseNameList } from './fleet/settings.ts';
 import { findInputAliasAdvice } from './hints/input-aliases.ts';
 import { FILE_KEY_NAMES } from './inputs/config-file-shape.ts';
-import { findInputDefinition, INPUTS } from './inputs/inputs.ts';
+import type { InputTexts } from './inputs/inputs.ts';
+import { findInputDefinition, INPUT_NAMES } from './inputs/inputs.ts';
 import { hasUrlCredentials } from './providers/prometheus-address.ts';
 import { stripSurroundingQuotes } from './text/quotes.ts';
 import {
@@ -53,16 +54,13 @@ export interface ConfigFileResult {
   readonly service?: ServiceOverrides | undefined;
 }
 
-type Inputs = Readonly<Record<string, string>>;
-
 const CREDENTIAL_KEY = /token|password|passwd|secret|credential|authorization|bearer|api-?key|private-?key|headers?$/i;
-const INPUT_NAMES = INPUTS.map((input) => input.name);
 
 /**
  * Parses the config file, and applies the overrides for the environment and service that the inputs select. Keys that
  * the file may not set are reported as errors.
  */
-export const parseConfigFile = (file: ConfigFile, inputs: Inputs = {}): ConfigFileResult => {
+export const parseConfigFile = (file: ConfigFile, inputs: InputTexts = {}): ConfigFileResult => {
   const { tree, issues } = file.parsed ?? parseYaml(file.path, file.text, '');
   const start: SourcePosition = { file: file.path, line: 1, column: 1, path: '' };
   const emptyMap: MapTree = { kind: 'map', entries: [], place: start };
@@ -81,22 +79,22 @@ export const parseConfigFile = (file: ConfigFile, inputs: Inputs = {}): ConfigFi
 };
 
 /** Returns the `environment` input, or the empty string if it is unset. */
-export const getRequestedEnvironment = (inputs: Inputs): string =>
-  stripSurroundingQuotes(inputs['environment'] ?? '').trim();
+export const getRequestedEnvironment = (inputs: InputTexts): string =>
+  stripSurroundingQuotes(inputs.environment ?? '').trim();
 
-const getRequestedDeployment = (inputs: Inputs, defaults: readonly YamlMapEntry[]): string => {
+const getRequestedDeployment = (inputs: InputTexts, defaults: readonly YamlMapEntry[]): string => {
   const fileValue = defaults.find(({ key }) => key === 'deployment')?.value;
-  return inputs['deployment']?.trim() || (fileValue?.kind === 'scalar' ? fileValue.text.trim() : '');
+  return inputs.deployment?.trim() || (fileValue?.kind === 'scalar' ? fileValue.text.trim() : '');
 };
 
-const isRunOrPlanCommand = (inputs: Inputs): boolean =>
-  /^(?:run|plan|)$/i.test(stripSurroundingQuotes(inputs['command'] ?? '').trim());
+const isRunOrPlanCommand = (inputs: InputTexts): boolean =>
+  /^(?:run|plan|)$/i.test(stripSurroundingQuotes(inputs.command ?? '').trim());
 
 /**
  * Merges the layers of the config file. Each overrides the one before: the top level, its environment, the service, and
  * the service's environment.
  */
-const mergeConfigLayers = (tree: MapTree, text: string, inputs: Inputs): ConfigFileResult => {
+const mergeConfigLayers = (tree: MapTree, text: string, inputs: InputTexts): ConfigFileResult => {
   const environment = getRequestedEnvironment(inputs);
   const { all, chosen, issues } = readEnvironmentOverrides(tree, environment);
   const services = readServicesSection(

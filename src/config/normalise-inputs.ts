@@ -1,6 +1,8 @@
 // Normalises the different ways to write an input: surrounding quotes, list syntax, shorthands and boolean synonyms.
+
 import { asArray, asRecord, asString, isRecord } from '../util/shape.ts';
 import { parseThresholdInQueryUnit } from './hints/numbers.ts';
+import type { InputName } from './inputs/inputs.ts';
 import { findInputDefinition } from './inputs/inputs.ts';
 import { stripSurroundingQuotes } from './text/quotes.ts';
 import {
@@ -71,7 +73,17 @@ const extractImagesFromBuildMetadata = (value: unknown): readonly string[] | nul
  * These inputs accept a list, both in the config file and in the workflow. In a workflow it is the result of
  * `toJSON(…)`, or lines that start with `- `.
  */
-const LIST_INPUTS = ['image', 'apply', 'followers', 'migrations', 'route', 'weights', 'allow', 'copy', 'approvers'];
+const LIST_INPUTS: readonly string[] = [
+  'image',
+  'apply',
+  'followers',
+  'migrations',
+  'route',
+  'weights',
+  'allow',
+  'copy',
+  'approvers',
+] satisfies InputName[];
 const LIST_SYNTAX = /^\s*(?:\[[\s\S]*\]|(?:-\s+\S.*\s*)+)$/;
 
 /**
@@ -98,7 +110,7 @@ export const parseInputText = (name: string, text: string): Tree => {
  * The inputs whose value is a YAML list of maps. They are parsed as YAML, with line and column numbers relative to the
  * input.
  */
-export const YAML_INPUTS = ['metrics', 'steps', 'checks', 'load'];
+export const YAML_INPUTS: readonly string[] = ['metrics', 'steps', 'checks', 'load'] satisfies InputName[];
 
 /**
  * Converts other unambiguous forms of a YAML input to a list of maps: a single entry without `- `, a repeated input

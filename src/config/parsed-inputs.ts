@@ -11,6 +11,8 @@ import {
   type Spec,
   type StepSpec,
 } from '../model/spec.ts';
+import type { InputName } from './inputs/inputs.ts';
+import { getInputDefinition } from './inputs/inputs.ts';
 import { readAnalysisSpec } from './metrics/analysis.ts';
 import { readMetricList } from './metrics/metrics.ts';
 import { movePodsPresetToAnalysis } from './metrics/pods-preset.ts';
@@ -25,14 +27,14 @@ import { readLockInputs, readRolloutPolicy } from './release/policy.ts';
 import { type AdapterCatalog, readRouteChoice } from './release/routes.ts';
 import { readRolloutSteps, resolveSelectorSwitchFallback } from './release/steps.ts';
 import { readWatchdogSpec } from './release/watchdog.ts';
-import { MS_PER_MINUTE, MS_PER_SECOND } from './text/durations.ts';
 import {
   type ConfigReader,
   getValidInput,
-  readChoiceInput,
+  readBooleanInput,
   readDurationInput,
-  readFlagDefaultingToTrue,
+  readInputAsOneOf,
   readObjectNameInput,
+  readOptionalChoiceInput,
 } from './text/fields.ts';
 import { splitOnCommasAndLines, type TextPart, withDefaultRule } from './text/tree.ts';
 import { quoteUserValue, suggestClosestName } from './text/words.ts';
@@ -56,8 +58,14 @@ const readClusterOptions = (reader: ConfigReader): ClusterOptionsSpec => ({
     return null;
   }),
   copy: readListInput(reader, 'copy', (part) => parseCopiedKind(reader, part)),
-  promoteAt: readChoiceInput(reader, 'promote-at', ['100', 'last-step'], '100') === '100' ? 'all-traffic' : 'last-step',
+  promoteAt: readPromoteAt(reader),
 });
+
+const readPromoteAt = (reader: ConfigReader): ClusterOptionsSpec['promoteAt'] => {
+  const choice =
+    readInputAsOneOf(reader, 'promote-at', ['100', 'last-step']) ?? getInputDefinition('promote-at').defaultValue;
+  return choice === '100' ? 'all-traffic' : 'last-step';
+};
 
 /** The short names of policy kinds, as listed by `kubectl api-resources`. */
 const KIND_SHORT_NAMES: Readonly<Record<string, string>> = {
@@ -85,7 +93,7 @@ const parseCopiedKind = (reader: ConfigReader, { text, place }: TextPart): Copie
 /** Parses each item of a list input, in order. Duplicates and invalid items are dropped. */
 const readListInput = <Value>(
   reader: ConfigReader,
-  name: string,
+  name: InputName,
   parseItem: (part: TextPart) => Value | null,
 ): readonly Value[] => {
   const tree = getValidInput(reader, name);
@@ -157,12 +165,12 @@ export const readAllInputs = (reader: ConfigReader, catalog: AdapterCatalog): Pa
       ...readMetricsAndProvider(withDefaultRule('invalid-metric', reader), catalog),
       judgement: readAnalysisSpec(withDefaultRule('invalid-analysis', reader)),
     }),
-    timeoutMs: readDurationInput(reader, 'timeout', 300 * MS_PER_MINUTE, MS_PER_SECOND),
-    readyTimeoutMs: readDurationInput(reader, 'ready-timeout', 5 * MS_PER_MINUTE, MS_PER_SECOND),
-    drainMs: readDurationInput(reader, 'drain', 30 * MS_PER_SECOND, 0),
-    noDataTimeoutMs: readDurationInput(reader, 'no-data-timeout', 5 * MS_PER_MINUTE, MS_PER_SECOND),
-    podLogs: readChoiceInput(reader, 'pod-logs', ['summary', 'comment', 'off'], 'auto'),
-    failOnRollback: readFlagDefaultingToTrue(reader, 'fail-on-rollback'),
+    timeoutMs: readDurationInput(reader, 'timeout'),
+    readyTimeoutMs: readDurationInput(reader, 'ready-timeout'),
+    drainMs: readDurationInput(reader, 'drain'),
+    noDataTimeoutMs: readDurationInput(reader, 'no-data-timeout'),
+    podLogs: readOptionalChoiceInput(reader, 'pod-logs') ?? 'auto',
+    failOnRollback: readBooleanInput(reader, 'fail-on-rollback'),
     ...readLockInputs(reader),
     ...readEngineInput(reader),
     conduct: readRolloutPolicy(reader),
@@ -175,7 +183,7 @@ export const readAllInputs = (reader: ConfigReader, catalog: AdapterCatalog): Pa
     ...readLoadSpec(withDefaultRule('invalid-load', reader)),
     ...cohort,
     ...(mirror === null ? {} : { mirror }),
-    ...(readChoiceInput(reader, 'sticky', ['true', 'false'], 'false') === 'true' && { sticky: true }),
+    ...(readBooleanInput(reader, 'sticky') && { sticky: true }),
   };
 };
 

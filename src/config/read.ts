@@ -9,17 +9,17 @@ import { isKeyOverridden } from './fleet/environments.ts';
 import { checkOtherEnvironments } from './fleet/other-environments.ts';
 import { STRINGIFIED_ARRAY_OR_OBJECT } from './hints/image.ts';
 import { findInputAliasAdvice } from './hints/input-aliases.ts';
-import { ALL_COMMANDS, type CommandChoice, isControlCommand, isUrgentCommand } from './inputs/commands.ts';
+import { type CommandChoice, isControlCommand, isUrgentCommand } from './inputs/commands.ts';
 import { checkInputTypes } from './inputs/config-file-shape.ts';
-import { findInputDefinition, INPUTS } from './inputs/inputs.ts';
+import { findInputDefinition, getInputDefinition, INPUT_NAMES } from './inputs/inputs.ts';
 import { normaliseChoiceValue, normaliseYamlListInput, parseInputText, YAML_INPUTS } from './normalise-inputs.ts';
 import { type ParsedInputs, readAllInputs } from './parsed-inputs.ts';
 import type { AdapterCatalog } from './release/routes.ts';
-import { buildSkipAnalysisStep, readSkipAnalysisInput, withoutAnalysisInputs } from './release/skip-analysis.ts';
+import { buildSkipAnalysisStep, withoutAnalysisInputs } from './release/skip-analysis.ts';
 import { buildReleaseSpec } from './release-spec.ts';
 import { redactConfigFindings } from './secrets/without-credentials.ts';
 import { readRunSettings, type Settings } from './settings.ts';
-import { type ConfigReader, type InputValue, readChoiceInput } from './text/fields.ts';
+import { type ConfigReader, type InputValue, readBooleanInput, readOptionalChoiceInput } from './text/fields.ts';
 import type { WorkspaceFileResult } from './text/path.ts';
 import { createInputTree, type MapTree, parseYaml, type Tree } from './text/tree.ts';
 import { quoteUserValue, suggestClosestName } from './text/words.ts';
@@ -118,16 +118,14 @@ const parseSelectedConfig = (text: RawConfigText, catalog: AdapterCatalog): Conf
       'config-file-shadowed',
       `\`${text.shadowedFile}\` is ignored, because \`${text.file?.path}\` also exists. Remove one of them`,
     );
-  const commandWord = readChoiceInput(
-    baseReader,
-    'command',
-    ALL_COMMANDS,
-    baseReader.getInput('command') === null ? 'run' : null,
-  );
+  const commandWord =
+    baseReader.getInput('command') === null
+      ? getInputDefinition('command').defaultValue
+      : readOptionalChoiceInput(baseReader, 'command');
   // `migrate` is parsed like `status`, because it also only needs to know the cluster and namespace to read.
   const command = commandWord === 'migrate' ? 'status' : commandWord;
   const isRelease = command !== null && !isControlCommand(command);
-  const isAnalysisSkipped = readSkipAnalysisInput(baseReader) && isRelease;
+  const isAnalysisSkipped = readBooleanInput(baseReader, 'skip-analysis') && isRelease;
   const commandReader: ConfigReader =
     command === 'rollback'
       ? {
@@ -225,13 +223,12 @@ const isSamePosition = (a: ConfigFinding, b: ConfigFinding): boolean => a.where 
 
 const checkUnknownInputs = (text: RawConfigText): readonly ConfigFinding[] => {
   const setNames = Object.keys(text.inputs).filter((name) => !isBlank(text.inputs[name]));
-  const names = INPUTS.map((input) => input.name);
   const unknownNames = [...text.unknownInputs, ...setNames.filter((name) => findInputDefinition(name) === null)];
   return unknownNames.map((name) =>
     createConfigFinding(
       'unknown-input',
       getInputPosition(name),
-      `Unknown input ${quoteUserValue(name)}${findInputAliasAdvice(name) ?? suggestClosestName(name, names)}`,
+      `Unknown input ${quoteUserValue(name)}${findInputAliasAdvice(name) ?? suggestClosestName(name, INPUT_NAMES)}`,
     ),
   );
 };

@@ -1,9 +1,9 @@
 // Builds the spec for a release, and rejects inputs that conflict with each other or with the kind of release.
 
-import { getInputPosition } from '../findings/position.ts';
 import type { ImageChange, RouteChoice, Spec } from '../model/spec.ts';
 import { ALL_TRAFFIC } from '../util/units.ts';
 import { relativiseMetricUrls } from './endpoints/web.ts';
+import type { InputName } from './inputs/inputs.ts';
 import { warnOfInfrequentMeasurements, warnOfUnreachableFailureLimit } from './metrics/metrics.ts';
 import { applyVersionSelectorChecks } from './metrics/query-checks.ts';
 import { hasPerVersionPlaceholder } from './metrics/syntax.ts';
@@ -14,7 +14,13 @@ import { NO_METRICS_WARNING, readExternalControllerSettings } from './release/ex
 import { explainUninferableDeployment, inferDeploymentFromManifest, readManifestInput } from './release/manifest.ts';
 import { reportUnreachableUntilWeight, warnOfApprovalExceedingTimeout } from './release/policy.ts';
 import { formatWeightInput, reportStepsExceedingTimeout } from './release/steps.ts';
-import { type ConfigReader, readNonDeploymentKind, readObjectNameInput, requireInput } from './text/fields.ts';
+import {
+  type ConfigReader,
+  locateInput,
+  readNonDeploymentKind,
+  readObjectNameInput,
+  requireInput,
+} from './text/fields.ts';
 import { withDefaultRule } from './text/tree.ts';
 import { formatBacktickList, quoteUserValue } from './text/words.ts';
 
@@ -22,22 +28,20 @@ import { formatBacktickList, quoteUserValue } from './text/words.ts';
 const KNATIVE_SERVICE_KIND = 'ksvc';
 
 /** Inputs that only apply to Deployments, each with the reason why a Knative Service does not support it. */
-const DEPLOYMENT_ONLY_INPUTS = {
-  'canary-deployment': 'it manages its own revisions',
-  service: 'it splits traffic with its own `spec.traffic`',
-  manifest: 'it can only be released with `image`',
-  copy: 'its controller creates the revisions',
-  load: 'its pods scale to zero without users',
-} as const;
-
-const locateInput = (reader: ConfigReader, name: string) => reader.getInput(name)?.tree.place ?? getInputPosition(name);
+const DEPLOYMENT_ONLY_INPUTS: readonly (readonly [name: InputName, reason: string])[] = [
+  ['canary-deployment', 'it manages its own revisions'],
+  ['service', 'it splits traffic with its own `spec.traffic`'],
+  ['manifest', 'it can only be released with `image`'],
+  ['copy', 'its controller creates the revisions'],
+  ['load', 'its pods scale to zero without users'],
+];
 
 const reportDeploymentOnlyInputs = (
   reader: ConfigReader,
   { conduct, surroundings }: ParsedInputs,
   workloadTitle: string,
 ): void => {
-  for (const [name, reason] of Object.entries(DEPLOYMENT_ONLY_INPUTS))
+  for (const [name, reason] of DEPLOYMENT_ONLY_INPUTS)
     if (reader.getInput(name) !== null)
       reader.report(
         locateInput(reader, name),
@@ -129,15 +133,14 @@ const reportPromoteAtLastStepConflicts = (
   // With `route: replicas`, stable is always updated in place, so `promote-at: last-step` adds no conflicts.
   if (surroundings.promoteAt !== 'last-step' || steps === null || splitBy === 'replicas') return;
   const weights = steps.map(({ weight }) => weight);
-  const getPosition = (name: string) => reader.getInput(name)?.tree.place ?? getInputPosition(name);
   if (conduct.until?.kind === 'promotion')
     reader.report(
-      getPosition('until'),
+      locateInput(reader, 'until'),
       `\`until: promotion\` pauses with all traffic on the canary, which never happens with \`promote-at: last-step\`. Use one of the weights ${formatBacktickList(weights.map(formatWeightInput))}, or remove \`promote-at\``,
     );
   if (weights.at(-1) === ALL_TRAFFIC)
     reader.report(
-      getPosition('promote-at'),
+      locateInput(reader, 'promote-at'),
       '`promote-at: last-step` updates stable while it serves traffic, but the last weight is 100%. End below 100, or remove `promote-at`',
     );
 };
@@ -172,7 +175,7 @@ export const buildReleaseSpec = (reader: ConfigReader, parts: ParsedInputs, comm
   if (manifestDeployment === null && hint !== null) requireInput(reader, 'deployment', hint);
   const deployment = manifestDeployment ?? readObjectNameInput(reader, 'deployment', 'subdomain');
   const namespace = readNamespaceInput(reader);
-  const imagePlace = reader.getInput('image')?.tree.place ?? getInputPosition('image');
+  const imagePlace = locateInput(reader, 'image');
   const manifestTarget = deployment === null ? null : { deployment, namespace, images: images ?? [], imagePlace };
   const manifest = usesManifest ? readManifestInput(withDefaultRule('invalid-manifest', reader), manifestTarget) : null;
   const sources = { ...readMetricSources(withDefaultRule('invalid-provider', reader)), ...(store && { store }) };
@@ -276,7 +279,7 @@ const reportSelfComparingMetrics = (reader: ConfigReader, metrics: NonNullable<P
   if (firstMetric === undefined || !decidingMetrics.every(comparesWithItself)) return;
   reader.reportIneffectiveGate(
     'metric-compares-with-itself',
-    reader.getInput('metrics')?.tree.place ?? getInputPosition('metrics'),
+    locateInput(reader, 'metrics'),
     `No metric can detect a bad version. Metric ${quoteUserValue(firstMetric.name)} reads the same data for canary and stable. Select by \`{{pods}}\`, or use \`preset: auto\``,
   );
 };
@@ -295,6 +298,6 @@ const reportStepRelatedConflicts = (
   warnOfInfrequentMeasurements(metrics ?? [], Math.min(...steps.map((step) => step.intervalMs)), reader.warn);
   warnOfUnreachableFailureLimit(metrics ?? [], Math.max(...steps.map((step) => step.intervalMs)), reader.warn);
   warnOfApprovalExceedingTimeout(steps, conduct.approval.timeoutMs, timeoutMs, reader.warn);
-  const place = reader.getInput('until')?.tree.place ?? getInputPosition('until');
+  const place = locateInput(reader, 'until');
   if (conduct.until !== null) reportUnreachableUntilWeight(conduct.until, steps, { place, report: reader.report });
 };

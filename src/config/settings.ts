@@ -1,6 +1,8 @@
 import { CLUSTER_NAME_RULE, isClusterName } from '../model/cluster-name.ts';
 import type { NotifierSettings } from '../model/notification.ts';
 import { type FleetSettings, readFleetSettings } from './fleet/settings.ts';
+import type { InputName } from './inputs/inputs.ts';
+import { getInputDefinition } from './inputs/inputs.ts';
 import { NOTIFIER_INPUTS, type NotifierInput } from './inputs/notifier-inputs.ts';
 import { type Header, readHeadersInput } from './providers/prometheus-headers.ts';
 import { warnOfSuspectUrlsAndHeaders } from './providers/providers.ts';
@@ -51,16 +53,13 @@ const NOTIFIER_VALUE_PARSERS: Readonly<
   ],
 };
 
-const isSecretNotifierInput = (name: string): boolean =>
-  NOTIFIER_INPUTS.some((input) => input.name === name && input.secret);
-
 /**
  * Checks that a notification input has the other inputs that it needs. A missing secret is only a warning, because runs
  * without secrets, such as Dependabot's, must still release.
  */
 const checkNotifierDependencies = (
   reader: ConfigReader,
-  { name, needs }: NotifierInput,
+  { name, needs }: NotifierInput<InputName>,
   place: SourcePosition,
 ): void => {
   if (needs.length === 0 || needs.some((other) => reader.getInput(other) !== null)) return;
@@ -68,7 +67,7 @@ const checkNotifierDependencies = (
   const hint = requiredNames.includes('channel')
     ? '. In YAML, `#` starts a comment, so write the channel name without it'
     : '';
-  if (needs.every(isSecretNotifierInput))
+  if (needs.every((other) => getInputDefinition(other).secret))
     reader.warn(
       'notifier-secret-missing',
       `\`${name}\` has no effect without ${requiredNames}. Check that the secret exists`,
@@ -126,8 +125,6 @@ export interface Settings extends FleetSettings {
 
 export type AutoSwitch = 'auto' | 'true' | 'false';
 
-const AUTO_SWITCH_VALUES = ['auto', 'true', 'false'] as const;
-
 export const readRunSettings = (reader: ConfigReader): Settings => {
   warnOfSuspectUrlsAndHeaders(reader);
   const clusterName = readClusterName(reader);
@@ -136,8 +133,8 @@ export const readRunSettings = (reader: ConfigReader): Settings => {
     context: readTextInput(reader, 'context'),
     githubToken: readTextInput(reader, 'github-token'),
     ...readNotifierSettings(withDefaultRule('invalid-notifier', reader)),
-    comment: readChoiceInput(reader, 'comment', AUTO_SWITCH_VALUES, 'auto'),
-    commitStatus: readChoiceInput(reader, 'commit-status', AUTO_SWITCH_VALUES, 'auto'),
+    comment: readChoiceInput(reader, 'comment'),
+    commitStatus: readChoiceInput(reader, 'commit-status'),
     ...(clusterName === null ? {} : { clusterName }),
     ...readFleetSettings(reader, clusterName),
   };

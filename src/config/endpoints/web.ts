@@ -1,11 +1,10 @@
-import { getInputPosition } from '../../findings/position.ts';
 import { hasPathTraversal, isUnderWebUrl, parseServiceAddress, type WebSpec } from '../../model/endpoint.ts';
 import type { SourcesSpec } from '../../model/providers-spec.ts';
 import type { ConfiguredMetric } from '../../model/spec.ts';
 import { API_SERVER_CONSUMED_HEADER, readCaCertificates } from '../providers/prometheus.ts';
 import { sendsCredentialsUnencrypted } from '../providers/prometheus-address.ts';
 import { readHeadersInput } from '../providers/prometheus-headers.ts';
-import { type ConfigReader, getScalarInput } from '../text/fields.ts';
+import { type ConfigReader, getScalarInput, locateInput } from '../text/fields.ts';
 import { quoteUserValue } from '../text/words.ts';
 
 const SECRET_PARAMETER = /[?&](?:[\w-]*(?:token|secret|password|signature|api[-_]?key)|auth|pass|sig)=/i;
@@ -80,7 +79,7 @@ export const relativiseMetricUrls = (
   );
   if (metricNeedingWeb !== undefined && reader.getInput('web') === null)
     reader.report(
-      getInputPosition('web'),
+      locateInput(reader, 'web'),
       `\`web\` is missing, and the \`url\` of metric ${quoteUserValue(metricNeedingWeb.name)} is only a path. Add \`web: https://HOST\`, or use a full URL`,
     );
   if (metricNeedingWeb === undefined && web !== undefined)

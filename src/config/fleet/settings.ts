@@ -1,7 +1,7 @@
-import { getInputPosition } from '../../findings/position.ts';
 import { CLUSTER_NAME_RULE, isClusterName, MAX_CLUSTERS } from '../../model/cluster-name.ts';
 import type { RunInfo } from '../../model/plan.ts';
-import { type ConfigReader, getScalarInput, readChoiceInput, readTextInput } from '../text/fields.ts';
+import type { InputName } from '../inputs/inputs.ts';
+import { type ConfigReader, getScalarInput, locateInput, readBooleanInput, readTextInput } from '../text/fields.ts';
 import { isDnsLabel, isDnsSubdomain } from '../text/names.ts';
 import { findPathVariableProblem, findWorkspacePathProblem } from '../text/path.ts';
 import { parseYaml, type ScalarTree, splitIntoLines, type Tree } from '../text/tree.ts';
@@ -39,7 +39,7 @@ export const readFleetSettings = (reader: ConfigReader, cluster: string | null):
   const services = readServicesInput(reader, cluster);
   const page = readStatusPageSettings(reader);
   const isRecorded =
-    readChoiceInput(reader, 'deployment-record', ['true', 'false'], 'false') === 'true' &&
+    readBooleanInput(reader, 'deployment-record') &&
     requireRelatedInput(reader, 'environment', '`deployment-record` needs an environment name, such as `production`') &&
     readTextInput(reader, 'command') !== 'plan';
   return {
@@ -51,9 +51,13 @@ export const readFleetSettings = (reader: ConfigReader, cluster: string | null):
   };
 };
 
-const requireRelatedInput = (reader: ConfigReader, name: string, reason: string): boolean => {
+const requireRelatedInput = (reader: ConfigReader, name: InputName, reason: string): boolean => {
   if (reader.getInput(name) === null)
-    reader.report(getInputPosition(name), `\`${name}\` is missing. ${reason}. Set it in the workflow`, 'missing-input');
+    reader.report(
+      locateInput(reader, name),
+      `\`${name}\` is missing. ${reason}. Set it in the workflow`,
+      'missing-input',
+    );
   return reader.getInput(name) !== null;
 };
 
@@ -69,7 +73,7 @@ const readEnvironmentName = (reader: ConfigReader): string | null => {
   const isValid = name.length <= MAX_ENVIRONMENT_NAME_LENGTH && !/\p{C}/u.test(name);
   const expectation = `Expected one name of at most ${MAX_ENVIRONMENT_NAME_LENGTH} characters`;
   if (!isValid)
-    reader.report(getInputPosition('environment'), `Invalid environment ${quoteUserValue(name)}. ${expectation}`);
+    reader.report(locateInput(reader, 'environment'), `Invalid environment ${quoteUserValue(name)}. ${expectation}`);
   const variableHint = isValid ? describeUnexpandedVariable(name) : null;
   if (variableHint !== null)
     reader.warn(
@@ -210,7 +214,7 @@ const readStatusPageSettings = (reader: ConfigReader): PageSettings | null => {
       ? 'The status page needs a name for this cluster. Add `cluster-name`'
       : null,
   ].filter((problem) => problem !== null);
-  for (const problem of problems) reader.report(getInputPosition('page'), problem);
+  for (const problem of problems) reader.report(locateInput(reader, 'page'), problem);
   return problems.length === 0 ? { folder, history } : null;
 };
 

@@ -1,4 +1,4 @@
-import { INPUTS } from '../inputs/inputs.ts';
+import { INPUT_NAMES } from '../inputs/inputs.ts';
 import { findClosestName } from '../text/words.ts';
 
 /**
@@ -60,11 +60,7 @@ const ADVICE_BY_KEYWORD: typeof ADVICE_BY_ALIAS = [
  */
 export const findInputAliasAdvice = (name: string): string | null => {
   const normalisedName = name.toLowerCase().replaceAll(/[-_]/g, '');
-  const isTypo =
-    findClosestName(
-      name,
-      INPUTS.map((input) => input.name),
-    ) !== null;
+  const isTypo = findClosestName(name, INPUT_NAMES) !== null;
   const match = [...ADVICE_BY_ALIAS, ...(isTypo ? [] : ADVICE_BY_KEYWORD)].find(([names]) =>
     names.test(normalisedName),
   );

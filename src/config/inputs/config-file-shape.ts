@@ -11,7 +11,8 @@ import {
 import { findNodeAtPath, type MapTree, type Tree, toPlainData } from '../text/tree.ts';
 import { appendKeyPath, quoteUserValue, suggestClosestName } from '../text/words.ts';
 import type { InputDefinition } from './input-definition.ts';
-import { formatInputHelp, INPUTS } from './inputs.ts';
+import type { InputName } from './inputs.ts';
+import { formatInputHelp, getInputDefinition, INPUT_NAMES } from './inputs.ts';
 
 // The schemas and type error messages for the values of the config file's keys.
 
@@ -254,7 +255,9 @@ const STEPS_SCHEMA = z
     z.strictObject(
       {
         weight: buildWeightSchema(),
-        interval: buildDurationSchema().describe('How long the step lasts. Default: 60s.').optional(),
+        interval: buildDurationSchema()
+          .describe(`How long the step lasts. Default: ${getInputDefinition('interval').defaultValue}.`)
+          .optional(),
         approval: buildBooleanSchema()
           .describe('Hold this weight until it is approved. Analysis continues meanwhile. Default: false.')
           .optional(),
@@ -313,7 +316,8 @@ const LOAD_SCHEMA = z
 
 const NO_CHECKS_MESSAGE = '`checks` is empty';
 
-const buildInputSchema = ({ name, type, allowed }: InputDefinition): z.ZodType => {
+const buildInputSchema = (name: InputName): z.ZodType => {
+  const { type, allowed }: InputDefinition = getInputDefinition(name);
   if (name === 'metrics') return METRICS_SCHEMA;
   if (name === 'steps') return STEPS_SCHEMA;
   if (name === 'checks') return z.union([z.string(), z.array(z.union([z.string(), CHECK_SCHEMA])).min(1)]);
@@ -324,7 +328,7 @@ const buildInputSchema = ({ name, type, allowed }: InputDefinition): z.ZodType =
   if (type === 'list') return buildStringListSchema();
   if (type === 'duration') return buildDurationSchema();
   if (name === 'require-evidence') return buildMultiplierSchema();
-  if (['min-requests', 'canary-replicas', 'min-canary-replicas'].includes(name)) return buildCountSchema();
+  if (type === 'number') return buildCountSchema();
   if (name === 'scrape') return buildScrapeEndpointSchema();
   if (allowed === null) return buildStringSchema();
   const [firstValue, ...otherValues] = allowed;
@@ -338,9 +342,9 @@ const buildInputSchema = ({ name, type, allowed }: InputDefinition): z.ZodType =
 
 /** The schema of each key that the config file may contain. */
 const FILE_KEY_SCHEMAS: Readonly<Record<string, z.ZodType>> = Object.fromEntries(
-  INPUTS.filter((input) => input.inConfigFile).map((input) => [
-    input.name,
-    buildInputSchema(input).describe(formatInputHelp(input)),
+  INPUT_NAMES.filter((name) => getInputDefinition(name).inConfigFile).map((name) => [
+    name,
+    buildInputSchema(name).describe(formatInputHelp(getInputDefinition(name))),
   ]),
 );
 

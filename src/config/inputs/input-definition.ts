@@ -15,11 +15,19 @@ export type InputType =
 export interface InputDefinition {
   readonly name: string;
   readonly type: InputType;
-  /**
-   * The default as shown in the documentation, either a value or a description in Markdown. Null if the input has no
-   * default.
-   */
+  /** The default as the documentation shows it, which is `defaultValue` or `defaultDescription`. */
   readonly default: string | null;
+  /** The value that the input's reader uses if the input is unset, written as a user would write it. */
+  readonly defaultValue: string | null;
+  /**
+   * Describes, in Markdown, a default that is not a fixed value, because it is computed from other inputs, the cluster
+   * or the runner. No reader uses this text.
+   */
+  readonly defaultDescription: string | null;
+  /** The shortest valid value of a duration input. Null means `1s`. */
+  readonly minDuration: string | null;
+  /** The longest valid value of a duration input. Null means `MAX_DURATION_MS`. */
+  readonly maxDuration: string | null;
   /** A one-line example value. test/unit/config/examples.test.ts checks that the parser accepts it. */
   readonly example: string;
   /** The input's one-sentence description in action.yml. */
@@ -43,7 +51,11 @@ export interface InputGroup {
   readonly inputs: readonly InputDefinition[];
 }
 
-type InputOptions = Partial<InputDefinition> & Pick<InputDefinition, 'name' | 'type' | 'example' | 'description'>;
+type InputOptions = Partial<Omit<InputDefinition, 'default'>> &
+  Pick<InputDefinition, 'name' | 'type' | 'example' | 'description'>;
+
+/** Makes a misspelt option a compile error, because TypeScript does not check an inferred type for unknown keys. */
+type NoUnknownOptions<Options> = Record<Exclude<keyof Options, keyof InputOptions>, never>;
 
 /**
  * Wraps text in GitHub's `${{ … }}` expression syntax. Never use it in a description, because the runner rejects
@@ -51,8 +63,15 @@ type InputOptions = Partial<InputDefinition> & Pick<InputDefinition, 'name' | 't
  */
 export const formatWorkflowExpression = (context: string): string => `\${{ ${context} }}`;
 
-export const defineInput = (options: InputOptions): InputDefinition => ({
-  default: null,
+/** Fills in an input's optional fields. The result keeps the literal types of its name, choices and default. */
+export const defineInput = <const Options extends InputOptions>(
+  options: Options & NoUnknownOptions<Options>,
+): InputDefinition & Options => ({
+  default: options.defaultValue ?? options.defaultDescription ?? null,
+  defaultValue: null,
+  defaultDescription: null,
+  minDuration: null,
+  maxDuration: null,
   details: null,
   secret: false,
   inConfigFile: true,

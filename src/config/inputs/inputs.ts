@@ -1,20 +1,26 @@
-import type { AnalysisSpec } from '../../model/spec.ts';
 import { ALL_COMMANDS } from './commands.ts';
 import { defineInput, formatWorkflowExpression, type InputDefinition, type InputGroup } from './input-definition.ts';
 import { LOAD_INPUTS } from './load-inputs.ts';
 import { NOTIFIER_INPUTS } from './notifier-inputs.ts';
 
-export const ODDS_CHOICES = ['strict', 'balanced', 'fast'] as const satisfies readonly AnalysisSpec['odds'][];
-export const MODE_CHOICES = ['decide', 'dry-run'] as const satisfies readonly AnalysisSpec['mode'][];
-
 const GITHUB_TOKEN_EXPRESSION = formatWorkflowExpression('github.token');
-const BOOLEAN_CHOICES = ['true', 'false'];
+const BOOLEAN_CHOICES = ['true', 'false'] as const;
+
+/** The default of `weights` in percent, for a canary release behind a router. */
+export const DEFAULT_WEIGHT_PERCENTAGES: readonly number[] = [5, 10, 20, 50, 80];
+/** The default weights for `route: replicas` omit 80%, which would need four canary pods for each stable pod. */
+export const DEFAULT_REPLICAS_WEIGHT_PERCENTAGES = DEFAULT_WEIGHT_PERCENTAGES.filter((percent) => percent !== 80);
+/**
+ * Blue-green starts with a small step by default, because at 100% there is no stable traffic to compare the canary with.
+ */
+export const DEFAULT_BLUE_GREEN_PERCENTAGE = 5;
+const DEFAULT_COMMAND = 'run';
 
 /**
  * The inputs for non-Prometheus metrics providers. The config file cannot set them, because each affects where
  * credentials are sent.
  */
-export const VENDOR_INPUTS: readonly InputDefinition[] = [
+export const VENDOR_INPUTS = [
   defineInput({
     name: 'store',
     type: 'string',
@@ -26,7 +32,7 @@ export const VENDOR_INPUTS: readonly InputDefinition[] = [
   defineInput({
     name: 'store-url',
     type: 'url',
-    default: "the vendor's public API",
+    defaultDescription: "the vendor's public API",
     example: 'https://api.datadoghq.eu',
     description: 'The URL of that provider.',
     inConfigFile: false,
@@ -65,9 +71,9 @@ export const VENDOR_INPUTS: readonly InputDefinition[] = [
 
 /**
  * Every input, in documentation order. action.yml, the JSON schema and docs/reference/inputs.md are generated from this
- * list.
+ * table, and the readers take their defaults, choices and limits from it.
  */
-export const INPUT_GROUPS: readonly InputGroup[] = [
+const INPUT_TABLE = [
   {
     title: 'Essentials',
     inputs: [
@@ -90,7 +96,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'namespace',
         type: 'string',
-        default: "the context's namespace",
+        defaultDescription: "the context's namespace",
         example: 'shop',
         description: 'The namespace of the Deployment.',
         details: '`status` and `sweep` accept `*` for all namespaces.',
@@ -99,7 +105,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'kubeconfig',
         type: 'string',
-        default: '`$KUBECONFIG`, then `~/.kube/config`, then in-cluster',
+        defaultDescription: '`$KUBECONFIG`, then `~/.kube/config`, then in-cluster',
         example: formatWorkflowExpression('secrets.KUBECONFIG'),
         description: 'The kubeconfig, as a path, as YAML or in base64.',
         secret: true,
@@ -127,9 +133,9 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'command',
         type: 'choice',
-        actionDefault: 'run',
+        actionDefault: DEFAULT_COMMAND,
         allowed: ALL_COMMANDS,
-        default: 'run',
+        defaultValue: DEFAULT_COMMAND,
         example: 'plan',
         description: 'The operation to perform.',
         details:
@@ -187,7 +193,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'config',
         type: 'path',
-        default: '`.github/canary.yml` or `.yaml`, if present',
+        defaultDescription: '`.github/canary.yml` or `.yaml`, if present',
         example: 'deploy/canary.yml',
         description: 'The path of the config file in the workspace.',
         inConfigFile: false,
@@ -203,7 +209,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'config-keys',
         type: 'list',
-        default: 'all keys',
+        defaultDescription: 'all keys',
         example: 'weights, interval',
         description: 'The only keys that the config file may set, for use in reusable workflows.',
         inConfigFile: false,
@@ -211,7 +217,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'from',
         type: 'list',
-        default: 'the whole workspace',
+        defaultDescription: 'the whole workspace',
         example: 'k8s/',
         description: 'The files, folders or globs that `migrate` reads.',
         details: '`cluster` reads live objects and also prints a cutover script.',
@@ -225,7 +231,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'weights',
         type: 'list',
-        default: '5, 10, 20, 50, 80 (without 80 for `route: replicas`)',
+        defaultDescription: `${DEFAULT_WEIGHT_PERCENTAGES.join(', ')} (without 80 for \`route: replicas\`)`,
         example: '10, 25, 50',
         description: 'The percentage of traffic that the canary gets in each step.',
         details: 'Increasing, above 0, at most 100, with at most one decimal.',
@@ -233,7 +239,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'interval',
         type: 'duration',
-        default: '60s',
+        defaultValue: '60s',
         example: '5m',
         description: 'How long each step lasts.',
         details: 'At least `1s`; below `10s` raises a warning.',
@@ -248,7 +254,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'route',
         type: 'list',
-        default: 'the only route to the Service',
+        defaultDescription: 'the only route to the Service',
         example: 'httproute/checkout',
         description: 'The objects that split traffic, as `KIND/NAME`, or `replicas` or `selector` without a router.',
         details: '`KIND/NAMESPACE/NAME` names a route in another namespace.',
@@ -256,7 +262,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'service',
         type: 'string',
-        default: 'found by pod labels',
+        defaultDescription: 'found by pod labels',
         example: 'checkout',
         description: 'The Service that selects the stable pods.',
         details: 'Queue workers need none.',
@@ -265,16 +271,16 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         name: 'strategy',
         type: 'choice',
         allowed: ['canary', 'blue-green'],
-        default: 'canary',
+        // With `route: selector`, the default is `blue-green`, because that route supports nothing else.
+        defaultValue: 'canary',
         example: 'blue-green',
         description: 'The rollout strategy.',
-        details:
-          '`blue-green` switches all traffic after a small first share (`weights`, default 5%). Without a route, it switches the Service selector.',
+        details: `\`blue-green\` switches all traffic after a small first share (\`weights\`, default ${DEFAULT_BLUE_GREEN_PERCENTAGE}%). Without a route, it switches the Service selector.`,
       }),
       defineInput({
         name: 'keep-stable',
         type: 'duration',
-        default: '10m',
+        defaultValue: '10m',
         example: '30m',
         description: 'How long a blue-green rollout keeps the old version ready for instant rollback.',
       }),
@@ -288,7 +294,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'match-for',
         type: 'duration',
-        default: 'the first interval',
+        defaultDescription: 'the first interval',
         example: '10m',
         description: 'How long only the users selected by `match` get the canary.',
       }),
@@ -303,7 +309,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         name: 'sticky',
         type: 'boolean',
         allowed: BOOLEAN_CHOICES,
-        default: 'false',
+        defaultValue: 'false',
         example: 'true',
         description: 'Keep each client on one version with a cookie (session affinity).',
         details: 'Gateway API, Istio and Traefik only.',
@@ -311,21 +317,22 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'min-canary-replicas',
         type: 'number',
-        default: '1',
+        // If the input is unset, the spec has no minimum, and the pod count for a weight is rounded up to 1.
+        defaultDescription: '1',
         example: '3',
         description: 'The minimum number of canary pods at every weight.',
       }),
       defineInput({
         name: 'canary-replicas',
         type: 'number',
-        default: "the weight's share of stable's pods",
+        defaultDescription: "the weight's share of stable's pods",
         example: '2',
         description: 'A fixed number of canary pods for all weights below 100.',
       }),
       defineInput({
         name: 'promote-at',
         type: 'string',
-        default: '100',
+        defaultValue: '100',
         example: 'last-step',
         description: 'The point at which stable is updated.',
         details:
@@ -339,8 +346,8 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'mode',
         type: 'choice',
-        allowed: MODE_CHOICES,
-        default: 'decide',
+        allowed: ['decide', 'dry-run'],
+        defaultValue: 'decide',
         example: 'dry-run',
         description: 'Whether metrics can trigger a rollback or are only reported.',
         details: 'With `dry-run`, other failures still roll back.',
@@ -349,7 +356,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         name: 'skip-analysis',
         type: 'boolean',
         allowed: BOOLEAN_CHOICES,
-        default: 'false',
+        defaultValue: 'false',
         example: 'true',
         description: 'Whether to shift all traffic as soon as the pods are ready, for a fast rollback or a hotfix.',
         details: 'Steps, approvals, metrics and checks are skipped.',
@@ -358,8 +365,8 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'odds',
         type: 'choice',
-        allowed: ODDS_CHOICES,
-        default: 'balanced',
+        allowed: ['strict', 'balanced', 'fast'],
+        defaultValue: 'balanced',
         example: 'strict',
         description: 'How much evidence a rollback needs.',
         details:
@@ -368,7 +375,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'min-requests',
         type: 'number',
-        default: '20',
+        defaultValue: '20',
         example: '100',
         description: 'The number of user requests that the canary must serve in each step.',
         details: 'If unset, low-traffic steps advance and the minimum applies to the whole rollout.',
@@ -384,7 +391,8 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'ignore-first',
         type: 'duration',
-        default: '0s',
+        defaultValue: '0s',
+        minDuration: '0s',
         example: '30s',
         description: "The warm-up time during which a new pod's metrics are ignored.",
       }),
@@ -421,7 +429,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'scrape',
         type: 'string',
-        default: 'alongside `prometheus`, if annotations and RBAC allow',
+        defaultDescription: 'alongside `prometheus`, if annotations and RBAC allow',
         example: ':9102/metrics',
         description: "The pods' metrics endpoint, to scrape directly every second.",
         details:
@@ -430,7 +438,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'scrape-router',
         type: 'string',
-        default: 'off',
+        defaultValue: 'off',
         example: 'service://traefik/traefik:9100/metrics',
         description: "The router's metrics endpoint, to scrape directly.",
         details: 'Catches failed requests that never reach the pods.',
@@ -487,7 +495,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'approvers',
         type: 'list',
-        default: 'anyone who may send commands',
+        defaultDescription: 'anyone who may send commands',
         example: 'octocat, hubot',
         description: 'The GitHub users who may approve a step or `promote`.',
       }),
@@ -495,14 +503,14 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         name: 'self-approval',
         type: 'boolean',
         allowed: BOOLEAN_CHOICES,
-        default: 'true',
+        defaultValue: 'true',
         example: 'false',
         description: 'Whether the user who started the rollout may approve it.',
       }),
       defineInput({
         name: 'approval-timeout',
         type: 'duration',
-        default: '1h',
+        defaultValue: '1h',
         example: '2h',
         description: 'How long a step waits for approval before rolling back.',
       }),
@@ -516,7 +524,8 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'hold',
         type: 'duration',
-        default: '1h',
+        defaultValue: '1h',
+        maxDuration: '24h',
         example: '8h',
         description:
           'How long a rollout may stay paused before it is rolled back, and how long a failed canary is kept.',
@@ -530,28 +539,29 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'timeout',
         type: 'duration',
-        default: '5h',
+        defaultValue: '5h',
         example: '2h',
         description: 'The time limit for the whole rollout.',
       }),
       defineInput({
         name: 'ready-timeout',
         type: 'duration',
-        default: '5m',
+        defaultValue: '5m',
         example: '10m',
         description: 'How long pods may take to become ready.',
       }),
       defineInput({
         name: 'no-data-timeout',
         type: 'duration',
-        default: '5m',
+        defaultValue: '5m',
         example: '10m',
         description: 'How long a step waits for missing metrics before rolling back.',
       }),
       defineInput({
         name: 'drain',
         type: 'duration',
-        default: '30s',
+        defaultValue: '30s',
+        minDuration: '0s',
         example: '2m',
         description: 'How long to drain the canary before removing it.',
         details: 'Ends early when metrics show no requests.',
@@ -559,7 +569,8 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'lock-wait',
         type: 'duration',
-        default: '0s',
+        defaultValue: '0s',
+        minDuration: '0s',
         example: '15m',
         description: 'How long to wait for another rollout of the same Deployment to finish.',
       }),
@@ -567,7 +578,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         name: 'on-failure',
         type: 'choice',
         allowed: ['rollback', 'hold'],
-        default: 'rollback',
+        defaultValue: 'rollback',
         example: 'hold',
         description: 'Whether a failed canary is deleted, or kept without traffic for debugging until `hold` expires.',
       }),
@@ -575,7 +586,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         name: 'on-cancel',
         type: 'choice',
         allowed: ['rollback', 'keep'],
-        default: 'rollback',
+        defaultValue: 'rollback',
         example: 'keep',
         description: 'Whether cancelling the workflow run rolls back or leaves the rollout paused.',
       }),
@@ -583,14 +594,14 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         name: 'on-expired',
         type: 'choice',
         allowed: ['resume', 'rollback'],
-        default: 'resume',
+        defaultValue: 'resume',
         example: 'rollback',
         description: 'Whether an orphaned rollout of the same image is resumed, or rolled back and restarted.',
       }),
       defineInput({
         name: 'watchdog-image',
         type: 'string',
-        default: 'off',
+        defaultDescription: 'off',
         example: 'ghcr.io/acme/kubectl@sha256:7a7f09de08e3dc01c5bbf90657ecc83d5c2da9f5791f1ebe84132b95422878dc',
         description: 'The image for a watchdog Job that returns traffic to stable if the runner dies.',
         details: 'Needs kubectl, a shell and a digest.',
@@ -607,7 +618,10 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'watchdog-after',
         type: 'duration',
-        default: '60s',
+        defaultValue: '60s',
+        // The Lease is renewed every 10s and expires after 30s. A watchdog that acted sooner would take traffic away
+        // from a run that still holds the lock and only missed one or two renewals.
+        minDuration: '30s',
         example: '2m',
         description: 'How long the runner may be unresponsive before the watchdog acts.',
         details: "At least `30s`, the lock's duration.",
@@ -621,7 +635,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'context',
         type: 'string',
-        default: 'the current context',
+        defaultDescription: 'the current context',
         example: 'production',
         description: 'The kubeconfig context to use.',
         inConfigFile: false,
@@ -645,7 +659,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'canary-deployment',
         type: 'string',
-        default: 'creates `<deployment>-canary`',
+        defaultDescription: 'creates `<deployment>-canary`',
         example: 'checkout-next',
         description: 'An existing Deployment to use as the canary.',
         details: 'It is scaled back afterwards, not deleted.',
@@ -654,7 +668,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         name: 'engine',
         type: 'choice',
         allowed: ['auto', 'none'],
-        default: 'auto',
+        defaultValue: 'auto',
         example: 'none',
         description: 'Whether to release through Flagger, Argo Rollouts or Devtron when one manages the workload.',
         details: '`none` rejects such workloads.',
@@ -662,7 +676,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'copy',
         type: 'list',
-        default: 'all that RBAC allows',
+        defaultDescription: 'all that RBAC allows',
         example: 'NetworkPolicy',
         description: 'The policy kinds that must be copied for the canary.',
         details: 'Copies are deleted afterwards.',
@@ -683,7 +697,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         name: 'github-token',
         type: 'string',
         actionDefault: GITHUB_TOKEN_EXPRESSION,
-        default: "the job's token",
+        defaultDescription: "the job's token",
         example: formatWorkflowExpression('secrets.BOT_TOKEN'),
         description: 'The token for the pull request comment and the commit status.',
         details: 'Without one, both are skipped with a warning.',
@@ -694,7 +708,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         name: 'comment',
         type: 'choice',
         allowed: ['auto', ...BOOLEAN_CHOICES],
-        default: 'auto',
+        defaultValue: 'auto',
         example: 'false',
         description: 'Whether to post a live report as a pull request comment.',
       }),
@@ -702,7 +716,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         name: 'commit-status',
         type: 'choice',
         allowed: ['auto', ...BOOLEAN_CHOICES],
-        default: 'auto',
+        defaultValue: 'auto',
         example: 'false',
         description: 'Whether to set a status on the head commit.',
       }),
@@ -710,7 +724,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         name: 'pod-logs',
         type: 'choice',
         allowed: ['summary', 'comment', 'off'],
-        default: '`summary`, or `off` in public repositories',
+        defaultDescription: '`summary`, or `off` in public repositories',
         example: 'comment',
         description: "Where to show the canary's error logs and the last log lines of failing pods.",
       }),
@@ -726,7 +740,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         name: 'fail-on-rollback',
         type: 'boolean',
         allowed: BOOLEAN_CHOICES,
-        default: 'true',
+        defaultValue: 'true',
         example: 'false',
         description: 'Whether a rollback fails the step.',
       }),
@@ -734,7 +748,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
         name: 'deployment-record',
         type: 'boolean',
         allowed: BOOLEAN_CHOICES,
-        default: 'false',
+        defaultValue: 'false',
         example: 'true',
         description: 'Whether to record in GitHub which digest runs in `environment`.',
         details: 'Needs `artifact-metadata: write`.',
@@ -751,7 +765,7 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       defineInput({
         name: 'page-history',
         type: 'list',
-        default: 'this repository',
+        defaultDescription: 'this repository',
         example: 'acme/shop, acme/billing@main',
         description: 'The repositories whose past rollouts the status page shows, or `off`.',
         inConfigFile: false,
@@ -759,12 +773,31 @@ export const INPUT_GROUPS: readonly InputGroup[] = [
       ...NOTIFIER_INPUTS,
     ],
   },
-];
+] as const satisfies readonly InputGroup[];
 
+type DeclaredInput = (typeof INPUT_TABLE)[number]['inputs'][number];
+type InputsByName = { readonly [Input in DeclaredInput as Input['name']]: Input };
+
+export type InputName = DeclaredInput['name'];
+/** The names of the inputs whose definition has the given fields, such as `{ type: 'duration' }`. */
+export type InputNameWith<Fields> = Extract<DeclaredInput, Fields>['name'];
+/** The valid values of a choice or boolean input. */
+export type InputChoice<Name extends InputName> = NonNullable<InputsByName[Name]['allowed']>[number];
+/** The unparsed text of the inputs that are set in the workflow. */
+export type InputTexts = Readonly<Partial<Record<InputName, string>>>;
+
+export const INPUT_GROUPS: readonly InputGroup[] = INPUT_TABLE;
 export const INPUTS: readonly InputDefinition[] = INPUT_GROUPS.flatMap(({ inputs }) => inputs);
+export const INPUT_NAMES = INPUTS.map(({ name }) => name) as readonly InputName[];
+
+const INPUTS_BY_NAME = Object.fromEntries(INPUTS.map((input) => [input.name, input])) as InputsByName;
+
+export const isInputName = (name: string): name is InputName => Object.hasOwn(INPUTS_BY_NAME, name);
+
+export const getInputDefinition = <Name extends InputName>(name: Name): InputsByName[Name] => INPUTS_BY_NAME[name];
 
 export const findInputDefinition = (name: string): InputDefinition | null =>
-  INPUTS.find((definition) => definition.name === name) ?? null;
+  isInputName(name) ? getInputDefinition(name) : null;
 
 /** Formats an input's description, details and default as help text for editors. */
 export const formatInputHelp = ({ description, details, default: fallback }: InputDefinition): string =>

@@ -1,6 +1,6 @@
-import { defineInput, formatWorkflowExpression, type InputDefinition } from './input-definition.ts';
+import { defineInput, formatWorkflowExpression } from './input-definition.ts';
 
-export const LOAD_INPUTS: readonly InputDefinition[] = [
+export const LOAD_INPUTS = [
   defineInput({
     name: 'load',
     type: 'yaml',
@@ -20,7 +20,7 @@ export const LOAD_INPUTS: readonly InputDefinition[] = [
   defineInput({
     name: 'load-url',
     type: 'url',
-    default: 'the pods, through the API server',
+    defaultDescription: 'the pods, through the API server',
     example: 'https://shop.example',
     description: "The users' address, to send `load` through the router.",
     details: 'Needs `preview`.',

@@ -1,10 +1,11 @@
 import { defineInput, formatWorkflowExpression, type InputDefinition, type InputType } from './input-definition.ts';
 
 /** An input that configures a notification target. Its `form` determines how it is parsed, validated and masked. */
-export interface NotifierInput extends InputDefinition {
+export interface NotifierInput<Name extends string = string, Need extends string = Name> extends InputDefinition {
+  readonly name: Name;
   readonly form: 'address' | 'token' | 'headers' | 'channel' | 'people';
   /** If this input is set, at least one of the listed inputs must be set too. */
-  readonly needs: readonly string[];
+  readonly needs: readonly Need[];
   /** Patterns for values that users often pass by mistake, each with its error message. */
   readonly commonMistakes: readonly (readonly [pattern: RegExp, message: string])[];
 }
@@ -21,18 +22,24 @@ const INPUT_TYPE_BY_FORM: Readonly<Record<NotifierInput['form'], InputType>> = {
  * The config file cannot set notification inputs, because a pull request must not choose where tokens and notifications
  * are sent.
  */
-const defineNotifierInput = (
-  options: Pick<NotifierInput, 'name' | 'form' | 'example' | 'description'> & Partial<NotifierInput>,
-): NotifierInput => ({
-  ...defineInput({ ...options, type: INPUT_TYPE_BY_FORM[options.form] }),
-  form: options.form,
-  needs: options.needs ?? [],
-  commonMistakes: options.commonMistakes ?? [],
-  inConfigFile: false,
+const defineNotifierInput = <const Name extends string, const Need extends string = never>({
+  form,
+  needs = [],
+  commonMistakes = [],
+  ...options
+}: Pick<NotifierInput<Name, Need>, 'name' | 'form' | 'example' | 'description'> &
+  Partial<Pick<NotifierInput<Name, Need>, 'secret' | 'defaultValue' | 'needs' | 'commonMistakes'>>): NotifierInput<
+  Name,
+  Need
+> => ({
+  ...defineInput({ ...options, type: INPUT_TYPE_BY_FORM[form], inConfigFile: false }),
+  form,
+  needs,
+  commonMistakes,
 });
 
 /** The inputs for notification targets outside GitHub, such as Slack, Teams and PagerDuty. */
-export const NOTIFIER_INPUTS: readonly NotifierInput[] = [
+export const NOTIFIER_INPUTS = [
   defineNotifierInput({
     name: 'slack-token',
     form: 'token',
@@ -76,7 +83,7 @@ export const NOTIFIER_INPUTS: readonly NotifierInput[] = [
   defineNotifierInput({
     name: 'slack-url',
     form: 'address',
-    default: 'https://slack.com/api',
+    defaultValue: 'https://slack.com/api',
     needs: ['slack-token'],
     example: 'https://slack-gov.com/api',
     description: 'The Slack API URL, for GovSlack or a relay.',
@@ -119,7 +126,7 @@ export const NOTIFIER_INPUTS: readonly NotifierInput[] = [
   defineNotifierInput({
     name: 'pagerduty-url',
     form: 'address',
-    default: 'https://events.pagerduty.com',
+    defaultValue: 'https://events.pagerduty.com',
     needs: ['pagerduty-key'],
     example: 'https://events.eu.pagerduty.com',
     description: 'The PagerDuty Events API URL.',

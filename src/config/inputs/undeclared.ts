@@ -1,7 +1,7 @@
 import { findInputAliasAdvice } from '../hints/input-aliases.ts';
 import { findMapEntry, parseYaml, type Tree } from '../text/tree.ts';
 import { findClosestName, quoteUserValue } from '../text/words.ts';
-import { INPUTS } from './inputs.ts';
+import { INPUT_NAMES } from './inputs.ts';
 
 // The GitHub runner passes a `with:` key and a job's `INPUT_*` environment variable in the same way (actions/runner
 // 02835c2, ActionRunner.cs). Only the workflow file shows which of the two an undeclared input is.
@@ -41,10 +41,7 @@ export const isCertainlyStepInput = (name: string): boolean =>
   name.includes('-') && findInputAliasAdvice(name) !== null;
 
 const suggestFixForUnknownInput = (name: string): string => {
-  const closestName = findClosestName(
-    name,
-    INPUTS.map((input) => input.name),
-  );
+  const closestName = findClosestName(name, INPUT_NAMES);
   return (
     findInputAliasAdvice(name)?.replace(/^\. /, '') ??
     (closestName === null ? 'Remove it' : `Did you mean \`${closestName}\`?`)

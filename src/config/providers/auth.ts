@@ -1,8 +1,8 @@
-import { getInputPosition } from '../../findings/position.ts';
 import type { AuthSpec, Cloud } from '../../model/auth-spec.ts';
 import { getAwsEndpointDomains } from '../../util/aws-partitions.ts';
+import type { InputName } from '../inputs/inputs.ts';
 import { isCredentialName } from '../text/credentials.ts';
-import { type ConfigReader, getScalarInput } from '../text/fields.ts';
+import { type ConfigReader, getScalarInput, locateInput } from '../text/fields.ts';
 import { stripSurroundingQuotes } from '../text/quotes.ts';
 import { type ReportError, type ScalarTree, splitIntoLines, type TextPart } from '../text/tree.ts';
 import { formatBacktickList, suggestClosestName } from '../text/words.ts';
@@ -205,7 +205,7 @@ const parseCloudAuthSettings = (
  */
 export interface AuthTarget extends Omit<CloudHost, 'cloud'> {
   /** The name of the input that holds the metrics provider's URL. */
-  readonly input: string;
+  readonly input: InputName;
   readonly url: string;
   readonly headers?: readonly Header[];
   /**
@@ -222,7 +222,7 @@ const hasAuthorizationHeader = ({ headers = [] }: AuthTarget): boolean =>
  * Reads a login input such as `prometheus-login`. Returns null if no cloud authentication applies, or if the input is
  * invalid, which is reported.
  */
-export const readCloudAuth = (reader: ConfigReader, name: string, target: AuthTarget): AuthSpec | null => {
+export const readCloudAuth = (reader: ConfigReader, name: InputName, target: AuthTarget): AuthSpec | null => {
   const tree = getScalarInput(reader, name);
   const host = detectCloudFromHost(new URL(target.url));
   const authSettings =
@@ -234,14 +234,14 @@ export const readCloudAuth = (reader: ConfigReader, name: string, target: AuthTa
     ...listAuthTargetProblems(reader, authSettings, target, host),
     ...listAuthSettingConflicts(authSettings),
   ];
-  const place = tree?.place ?? reader.getInput(target.input)?.tree.place ?? getInputPosition(name);
+  const place = tree?.place ?? reader.getInput(target.input)?.tree.place ?? locateInput(reader, name);
   for (const message of problems) reader.report(place, message);
   return problems.length > 0 ? null : buildAuthSpec(name, authSettings, { ...target, ...host });
 };
 
 const resolveDefaultCloudAuth = (
   reader: ConfigReader,
-  name: string,
+  name: InputName,
   target: AuthTarget,
   host: CloudHost | null,
 ): CloudAuthSettings | null => {

@@ -4,8 +4,10 @@ import type { SourcesSpec } from '../../model/providers-spec.ts';
 import type { Result } from '../../util/units.ts';
 import { isEndpointMetric } from '../endpoints/metric.ts';
 import { readWebSource } from '../endpoints/web.ts';
+import type { InputName } from '../inputs/inputs.ts';
+import { getInputDefinition } from '../inputs/inputs.ts';
 import type { ParsedInputs } from '../parsed-inputs.ts';
-import { type ConfigReader, getScalarInput, getValidInput, readTextInput } from '../text/fields.ts';
+import { type ConfigReader, getScalarInput, getValidInput, locateInput, readTextInput } from '../text/fields.ts';
 import { findMapEntry, type MapTree } from '../text/tree.ts';
 import { formatBacktickList } from '../text/words.ts';
 import { readPrometheusSpec } from './prometheus.ts';
@@ -13,7 +15,7 @@ import { listProviderUrlWarnings } from './prometheus-address.ts';
 import { listHeaderWarnings } from './prometheus-headers.ts';
 import { listScrapeWarnings, parseRouterScrapeInput, parseScrapeInput, SCRAPE_OFF } from './scrape.ts';
 
-const SCRAPE_INPUTS = ['scrape', 'scrape-router'];
+const SCRAPE_INPUTS: readonly InputName[] = ['scrape', 'scrape-router'];
 
 /** Reads the inputs that define where metrics come from, and reports every error. */
 export const readMetricSources = (reader: ConfigReader): SourcesSpec => ({
@@ -28,7 +30,7 @@ export const readMetricSources = (reader: ConfigReader): SourcesSpec => ({
  * invalid, because requests would otherwise fail much later, at the provider.
  */
 export const readValidMetricSources = (reader: ConfigReader): SourcesSpec => {
-  let isValid = ['prometheus', 'prometheus-ca'].every(
+  let isValid = (['prometheus', 'prometheus-ca'] as const).every(
     (name) => reader.getInput(name) === null || getValidInput(reader, name) !== null,
   );
   const prometheus = readPrometheusSpec({
@@ -53,17 +55,19 @@ const readScrapeSettings = (reader: ConfigReader): Pick<SourcesSpec, 'scrape' | 
 
 const readSourceInput = <Source>(
   reader: ConfigReader,
-  name: string,
+  name: InputName,
   parse: (text: string) => Result<Source | null, string>,
 ): Source | null => {
-  const tree = getScalarInput(reader, name);
-  const source = tree === null ? null : parse(tree.text.trim());
-  if (tree !== null && source?.ok === false) reader.report(tree.place, source.problem);
-  return source?.ok === true ? source.value : null;
+  const text = getScalarInput(reader, name)?.text.trim() ?? getInputDefinition(name).defaultValue;
+  if (text === null) return null;
+  const source = parse(text);
+  if (source.ok) return source.value;
+  reader.report(locateInput(reader, name), source.problem);
+  return null;
 };
 
 /** Returns true if a source input is set to anything but `off`. A malformed value counts as set. */
-const isSourceEnabled = (reader: ConfigReader, name: string): boolean =>
+const isSourceEnabled = (reader: ConfigReader, name: InputName): boolean =>
   reader.getInput(name) !== null && getScalarInput(reader, name)?.text.trim() !== SCRAPE_OFF;
 
 /** Reports metrics that none of the configured sources can provide. */
@@ -145,23 +149,23 @@ const warnOfUnusedScraping = (reader: ConfigReader, metrics: ParsedInputs['metri
   );
 };
 
-const WARNING_FINDERS_BY_INPUT: Readonly<Record<string, readonly [RuleId, (text: string) => readonly string[]]>> = {
-  prometheus: ['address-normalised', listProviderUrlWarnings],
-  'store-url': ['address-normalised', listProviderUrlWarnings],
-  scrape: ['scrape-address-normalised', listScrapeWarnings],
-  'prometheus-headers': ['headers-suspect', listHeaderWarnings],
-  'store-headers': ['headers-suspect', listHeaderWarnings],
-  'web-headers': ['headers-suspect', listHeaderWarnings],
-  'load-headers': ['headers-suspect', listHeaderWarnings],
-  'events-headers': ['headers-suspect', listHeaderWarnings],
-};
+const WARNING_FINDERS: readonly (readonly [InputName, RuleId, (text: string) => readonly string[]])[] = [
+  ['prometheus', 'address-normalised', listProviderUrlWarnings],
+  ['store-url', 'address-normalised', listProviderUrlWarnings],
+  ['scrape', 'scrape-address-normalised', listScrapeWarnings],
+  ['prometheus-headers', 'headers-suspect', listHeaderWarnings],
+  ['store-headers', 'headers-suspect', listHeaderWarnings],
+  ['web-headers', 'headers-suspect', listHeaderWarnings],
+  ['load-headers', 'headers-suspect', listHeaderWarnings],
+  ['events-headers', 'headers-suspect', listHeaderWarnings],
+];
 
 /**
  * Warns about URLs and headers that are not used exactly as written, or that look like a mistake. The warnings never
  * quote their values.
  */
 export const warnOfSuspectUrlsAndHeaders = (reader: ConfigReader): void => {
-  for (const [name, [rule, listWarnings]] of Object.entries(WARNING_FINDERS_BY_INPUT)) {
+  for (const [name, rule, listWarnings] of WARNING_FINDERS) {
     const tree = reader.getInput(name)?.tree;
     if (tree?.kind === 'scalar' && readTextInput(reader, name) !== null)
       for (const warning of listWarnings(tree.text)) reader.warn(rule, `\`${name}\`: ${warning}`);

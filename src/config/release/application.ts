@@ -1,12 +1,14 @@
 // Reads `helm`, `apply`, `followers`, `migrations` and `prune`, and rejects the inputs that conflict with them.
+
 import type { ApplicationSpec } from '../../model/application.ts';
 import type { Spec } from '../../model/spec.ts';
+import type { InputName } from '../inputs/inputs.ts';
 import { type ConfigReader, getValidInput, readNonDeploymentKind, readTextInput } from '../text/fields.ts';
 import { splitOnCommasAndLines } from '../text/tree.ts';
 
 const APPLICATION_INPUTS = ['helm', 'apply', 'followers', 'migrations'] as const;
 
-const readStringListInput = (reader: ConfigReader, name: string): readonly string[] => {
+const readStringListInput = (reader: ConfigReader, name: InputName): readonly string[] => {
   const tree = getValidInput(reader, name);
   return tree === null ? [] : splitOnCommasAndLines(tree).map(({ text }) => text);
 };
@@ -42,7 +44,7 @@ export const usesHelmOrApply = (reader: ConfigReader): boolean =>
   reader.getInput('helm') !== null || reader.getInput('apply') !== null;
 
 export const reportApplicationConflicts = (reader: ConfigReader, { until }: Spec['conduct']): void => {
-  const rejectInput = (name: string, message: string): void => {
+  const rejectInput = (name: InputName, message: string): void => {
     const input = reader.getInput(name);
     if (input !== null) reader.report(input.tree.place, message);
   };
@@ -50,7 +52,7 @@ export const reportApplicationConflicts = (reader: ConfigReader, { until }: Spec
     rejectInput('prune', 'This input needs `apply`. Helm removes the objects of a chart by itself');
   const usedInput = APPLICATION_INPUTS.find((name) => reader.getInput(name) !== null);
   if (usedInput === undefined) return;
-  const reportConflict = (name: string, advice: string): void =>
+  const reportConflict = (name: InputName, advice: string): void =>
     rejectInput(name, `This input cannot be combined with \`${usedInput}\`. ${advice}`);
   if (usedInput === 'helm') reportConflict('apply', 'Choose one of them');
   if (usesHelmOrApply(reader)) {

@@ -1,18 +1,15 @@
 // Reads `canary-replicas` and `min-canary-replicas`, which set the number of canary pods independently of the weight.
-import { getInputPosition } from '../../findings/position.ts';
+
 import type { Spec } from '../../model/spec.ts';
-import { readCountInput } from '../metrics/analysis.ts';
-import { type ConfigReader, readNonDeploymentKind } from '../text/fields.ts';
+import { type ConfigReader, locateInput, readCountInput, readNonDeploymentKind } from '../text/fields.ts';
 
 export const readCanarySize = (reader: ConfigReader, splitBy: 'router' | 'replicas'): Pick<Spec, 'canarySize'> => {
-  const [fixedReplicas, minReplicas] = [
-    readCountInput(reader, 'canary-replicas', 0),
-    readCountInput(reader, 'min-canary-replicas', 0),
-  ];
+  const fixedReplicas = readCountInput(reader, 'canary-replicas') ?? 0;
+  const minReplicas = readCountInput(reader, 'min-canary-replicas') ?? 0;
   if (fixedReplicas === 0 && minReplicas === 0) return {};
   const name = fixedReplicas > 0 ? 'canary-replicas' : 'min-canary-replicas';
   const reportConflict = (message: string): void =>
-    reader.report(reader.getInput(name)?.tree.place ?? getInputPosition(name), message, 'conflicting-inputs');
+    reader.report(locateInput(reader, name), message, 'conflicting-inputs');
   if (fixedReplicas > 0 && minReplicas > 0)
     reportConflict('`canary-replicas` and `min-canary-replicas` cannot be combined. Remove one');
   if (splitBy === 'replicas')

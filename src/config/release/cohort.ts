@@ -1,10 +1,10 @@
 // Reads `preview`, `match` and `mirror`, which send requests to the canary regardless of its weight.
-import { getInputPosition } from '../../findings/position.ts';
+
 import { COHORT_NAME_PATTERN, COHORT_VALUE_PATTERN } from '../../model/cohort-text.ts';
 import type { Spec, StepSpec } from '../../model/spec.ts';
 import type { Cohort } from '../../model/traffic.ts';
 import type { BasisPoints } from '../../util/units.ts';
-import { type ConfigReader, getValidInput, readDurationInput } from '../text/fields.ts';
+import { type ConfigReader, getValidInput, locateInput, readOptionalDurationInput } from '../text/fields.ts';
 import { quoteUserValue } from '../text/words.ts';
 
 /** Matches `header x-canary=always`, and also the HTTP or YAML style `header: x-canary: always`. */
@@ -63,7 +63,7 @@ export const readPreviewAndMatchInputs = (reader: ConfigReader): Pick<Spec, 'pre
   const [preview, match] = [readHeaderOrCookieMatch(reader, 'preview'), readHeaderOrCookieMatch(reader, 'match')];
   if (preview !== null && match !== null)
     reader.report(
-      reader.getInput('match')?.tree.place ?? getInputPosition('match'),
+      locateInput(reader, 'match'),
       '`match` and `preview` cannot be combined. Remove `preview`, and have testers send the header or cookie in `match`',
     );
   return match !== null ? { match } : preview !== null ? { preview } : {};
@@ -76,7 +76,7 @@ export const readPreviewAndMatchInputs = (reader: ConfigReader): Pick<Spec, 'pre
 export const withZeroWeightMatchStep = (steps: readonly StepSpec[], reader: ConfigReader): readonly StepSpec[] => {
   const [firstStep] = steps;
   const matchForInput = reader.getInput('match-for');
-  const intervalMs = readDurationInput(reader, 'match-for', firstStep?.intervalMs ?? 0, 1_000);
+  const intervalMs = readOptionalDurationInput(reader, 'match-for') ?? firstStep?.intervalMs ?? 0;
   if (reader.getInput('match') === null) {
     if (matchForInput !== null)
       reader.report(

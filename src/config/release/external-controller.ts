@@ -1,12 +1,14 @@
 // Reads the inputs for a release that Argo Rollouts or Flagger carries out.
+
 import { createFinding } from '../../findings/finding.ts';
 import { createConfigFinding, formatFindingWithPosition } from '../../findings/position.ts';
 import type { FollowedControlSpec } from '../../model/external-spec.ts';
 import type { Spec } from '../../model/spec.ts';
+import type { InputName } from '../inputs/inputs.ts';
 import { type ConfigReader, namesArgoRollout, readChoiceInput } from '../text/fields.ts';
 
 /** The inputs that Flagger or Argo Rollouts would ignore, grouped by the advice to show. */
-const CONTROLLER_OWNED_INPUTS: readonly (readonly [advice: string, names: readonly string[]])[] = [
+const CONTROLLER_OWNED_INPUTS: readonly (readonly [advice: string, names: readonly InputName[]])[] = [
   [
     "Configure the steps in the controller's resource",
     ['weights', 'interval', 'steps', 'strategy', 'keep-stable', 'promote-at', 'drain', 'skip-analysis'],
@@ -32,7 +34,7 @@ const CONTROLLER_OWNED_INPUTS: readonly (readonly [advice: string, names: readon
 ];
 
 export const readEngineInput = (reader: ConfigReader): Pick<Spec, 'engine'> =>
-  readChoiceInput(reader, 'engine', ['auto', 'none'], 'auto') === 'none' ? { engine: 'none' } : {};
+  readChoiceInput(reader, 'engine') === 'none' ? { engine: 'none' } : {};
 
 /** Reads the settings that only apply if Flagger or Argo Rollouts manages the workload. */
 export const readExternalControllerSettings = (

@@ -1,13 +1,13 @@
 // Reads the inputs for pauses, approvals, cancellation and the rollout lock.
 import type { RolloutPolicy, Spec, StepSpec, Until } from '../../model/spec.ts';
 import type { BasisPoints, Ms } from '../../util/units.ts';
-import { formatDurationInput, MS_PER_HOUR, MS_PER_SECOND } from '../text/durations.ts';
+import { formatDurationInput } from '../text/durations.ts';
 import {
   type ConfigReader,
   getValidInput,
+  readBooleanInput,
   readChoiceInput,
   readDurationInput,
-  readFlagDefaultingToTrue,
 } from '../text/fields.ts';
 import {
   type ReportError,
@@ -19,31 +19,29 @@ import {
 import { findClosestName, formatBacktickList, quoteUserValue } from '../text/words.ts';
 import { formatWeightInput, parseWeightInput } from './steps.ts';
 
-const MAX_HOLD_MS: Ms = 24 * MS_PER_HOUR;
-
 /** Parses the inputs for approvals, pauses, cancellation and recovery. */
 export const readRolloutPolicy = (reader: ConfigReader): RolloutPolicy => {
   const until = getValidInput(reader, 'until');
   const approvers = getValidInput(reader, 'approvers');
   return {
     until: until === null ? null : readUntilInput(until, reader.report),
-    holdMs: readDurationInput(reader, 'hold', MS_PER_HOUR, MS_PER_SECOND, MAX_HOLD_MS),
-    onCancel: readChoiceInput(reader, 'on-cancel', ['rollback', 'keep'], 'rollback'),
-    ...(readChoiceInput(reader, 'on-failure', ['rollback', 'hold'], 'rollback') === 'hold' && {
+    holdMs: readDurationInput(reader, 'hold'),
+    onCancel: readChoiceInput(reader, 'on-cancel'),
+    ...(readChoiceInput(reader, 'on-failure') === 'hold' && {
       onFailure: 'hold' as const,
     }),
     approval: {
       approvers: approvers === null ? [] : readApproverUsernames(approvers, reader.report),
-      selfApproval: readFlagDefaultingToTrue(reader, 'self-approval'),
-      timeoutMs: readDurationInput(reader, 'approval-timeout', MS_PER_HOUR, MS_PER_SECOND),
+      selfApproval: readBooleanInput(reader, 'self-approval'),
+      timeoutMs: readDurationInput(reader, 'approval-timeout'),
     },
   };
 };
 
 /** Reads `lock-wait` and `on-expired`, which decide how to handle another rollout of the same Deployment. */
 export const readLockInputs = (reader: ConfigReader): Pick<Spec, 'lockWaitMs' | 'onExpired'> => ({
-  lockWaitMs: readDurationInput(reader, 'lock-wait', 0, 0),
-  onExpired: readChoiceInput(reader, 'on-expired', ['resume', 'rollback'], 'resume'),
+  lockWaitMs: readDurationInput(reader, 'lock-wait'),
+  onExpired: readChoiceInput(reader, 'on-expired'),
 });
 
 /**

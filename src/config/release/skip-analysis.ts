@@ -1,29 +1,28 @@
 // Implements `skip-analysis`, which shifts traffic to the new version in one step as soon as its pods are ready.
+
 import type { StepSpec } from '../../model/spec.ts';
 import { ALL_TRAFFIC } from '../../util/units.ts';
+import type { InputName } from '../inputs/inputs.ts';
 import { MS_PER_SECOND } from '../text/durations.ts';
-import { type ConfigReader, readChoiceInput, readTextInput } from '../text/fields.ts';
+import { type ConfigReader, readTextInput } from '../text/fields.ts';
 
 /**
  * With `skip-analysis`, these inputs are ignored and not rejected, so that one workflow or config file serves both
  * cases. `strategy` is still read, because blue-green can work without a route.
  */
-const SKIPPED_INPUTS: readonly string[] = [
-  ...['weights', 'interval', 'steps', 'keep-stable', 'canary-replicas', 'min-canary-replicas'],
-  ...['metrics', 'require-evidence', 'min-requests', 'prometheus', 'scrape', 'store'],
-  ...['checks', 'load', 'mirror', 'preview', 'match', 'match-for', 'sticky'],
+const SKIPPED_INPUTS: readonly InputName[] = [
+  ...(['weights', 'interval', 'steps', 'keep-stable', 'canary-replicas', 'min-canary-replicas'] as const),
+  ...(['metrics', 'require-evidence', 'min-requests', 'scrape'] as const),
+  ...(['checks', 'mirror', 'preview', 'match', 'match-for', 'sticky'] as const),
 ];
+/** These inputs are ignored along with their related inputs, such as `prometheus-headers`. */
+const SKIPPED_INPUT_FAMILIES: readonly InputName[] = ['prometheus', 'store', 'load'];
 
-const isIgnoredBySkipAnalysis = (reader: ConfigReader, name: string): boolean =>
-  SKIPPED_INPUTS.some(
-    (skippedName) =>
-      name === skippedName ||
-      (['prometheus', 'store', 'load'].includes(skippedName) && name.startsWith(`${skippedName}-`)),
-  ) ||
-  (name === 'until' && readTextInput(reader, name) !== 'promotion');
-
-export const readSkipAnalysisInput = (reader: ConfigReader): boolean =>
-  readChoiceInput(reader, 'skip-analysis', ['true', 'false'], 'false') === 'true';
+const isIgnoredBySkipAnalysis = (reader: ConfigReader, name: InputName): boolean => {
+  if (name === 'until') return readTextInput(reader, name) !== 'promotion';
+  if (SKIPPED_INPUTS.includes(name)) return true;
+  return SKIPPED_INPUT_FAMILIES.some((family) => name === family || name.startsWith(`${family}-`));
+};
 
 /** Returns a config reader that treats the inputs for steps and analysis as unset. */
 export const withoutAnalysisInputs = (reader: ConfigReader): ConfigReader => ({

@@ -1,9 +1,23 @@
 import type { RouteChoice, Spec, StepSpec } from '../../model/spec.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms, ok, problem, type Result } from '../../util/units.ts';
 import { STEP_KEYS } from '../inputs/config-file-shape.ts';
+import type { InputName } from '../inputs/inputs.ts';
+import {
+  DEFAULT_BLUE_GREEN_PERCENTAGE,
+  DEFAULT_REPLICAS_WEIGHT_PERCENTAGES,
+  DEFAULT_WEIGHT_PERCENTAGES,
+  getInputDefinition,
+} from '../inputs/inputs.ts';
 import { reportUnknownKeys } from '../metrics/metrics.ts';
 import { formatDurationInput, MS_PER_SECOND, parseDuration } from '../text/durations.ts';
-import { type ConfigReader, type InputValue, readChoiceInput, readDurationInput } from '../text/fields.ts';
+import {
+  type ConfigReader,
+  getDefaultDuration,
+  type InputValue,
+  locateInput,
+  readDurationInput,
+  readOptionalChoiceInput,
+} from '../text/fields.ts';
 import {
   findMapEntry,
   type MapTree,
@@ -86,18 +100,9 @@ const readWeightList = (
   return orderError === null && weights.length === parts.length ? weights : null;
 };
 
-const DEFAULT_INTERVAL_MS = 60 * MS_PER_SECOND;
 const SHORT_INTERVAL_MS = 10 * MS_PER_SECOND;
-const DEFAULT_WEIGHTS: readonly BasisPoints[] = [500, 1_000, 2_000, 5_000, 8_000];
-/** The default weights for `route: replicas` omit 80%, which would need four canary pods for each stable pod. */
-const DEFAULT_REPLICAS_WEIGHTS: readonly BasisPoints[] = [500, 1_000, 2_000, 5_000];
 /** No real rollout needs this many steps, so a longer list is treated as a mistake. */
 const MAX_STEPS = 100;
-/**
- * Blue-green starts with a 5% step by default, because at 100% there is no stable traffic to compare the canary with.
- */
-const DEFAULT_BLUE_GREEN_WEIGHTS: readonly BasisPoints[] = [500];
-const DEFAULT_KEEP_STABLE_MS = 600 * MS_PER_SECOND;
 
 type SplitBy = 'router' | 'replicas' | 'selector';
 
@@ -138,6 +143,8 @@ const reportPartialWeightsWithSelector = (steps: readonly StepSpec[], reader: Co
   );
 };
 
+const INPUTS_NEEDING_ROUTER: readonly InputName[] = ['weights', 'steps', 'match', 'preview', 'mirror'];
+
 /**
  * Decides whether a blue-green rollout may switch the Service selector if no route is found. Custom weights, `match`,
  * `preview` and `mirror` rule that out, because they need a router.
@@ -147,7 +154,7 @@ export const resolveSelectorSwitchFallback = (
   route: RouteChoice | null,
   steps: readonly StepSpec[] | null,
 ): Pick<Spec, 'fallsBackToSelector'> => {
-  const needsRouter = ['weights', 'steps', 'match', 'preview', 'mirror'].some((name) => reader.getInput(name) !== null);
+  const needsRouter = INPUTS_NEEDING_ROUTER.some((name) => reader.getInput(name) !== null);
   // With default weights, a last weight of 100 means that the strategy is blue-green.
   return route === null && !needsRouter && steps?.at(-1)?.weight === ALL_TRAFFIC ? { fallsBackToSelector: true } : {};
 };
@@ -170,15 +177,11 @@ const reportUselessZeroWeight = ([first, ...laterSteps]: readonly StepSpec[], re
 
 /** Returns the position at which to report errors about the steps as a whole. */
 const getStepsPosition = (reader: ConfigReader): SourcePosition =>
-  (reader.getInput('steps') ?? reader.getInput('weights') ?? reader.getInput('interval'))?.tree.place ?? {
-    file: 'weights',
-    line: null,
-    column: null,
-    path: '',
-  };
+  (reader.getInput('steps') ?? reader.getInput('weights') ?? reader.getInput('interval'))?.tree.place ??
+  locateInput(reader, 'weights');
 
 const reportInputsConflictingWithSteps = (reader: ConfigReader, stepsInput: InputValue): void => {
-  for (const name of ['weights', 'interval', 'strategy', 'keep-stable']) {
+  for (const name of ['weights', 'interval', 'strategy', 'keep-stable'] as const) {
     const conflictingInput = reader.getInput(name);
     if (conflictingInput !== null)
       reader.report(
@@ -207,20 +210,24 @@ const warnOfShortInterval = (steps: readonly StepSpec[], reader: ConfigReader): 
   );
 };
 
+const getDefaultPercentages = (splitBy: SplitBy, isBlueGreen: boolean): readonly number[] => {
+  if (splitBy === 'selector') return [0];
+  if (isBlueGreen) return [DEFAULT_BLUE_GREEN_PERCENTAGE];
+  return splitBy === 'replicas' ? DEFAULT_REPLICAS_WEIGHT_PERCENTAGES : DEFAULT_WEIGHT_PERCENTAGES;
+};
+
 const buildStepsFromWeights = (reader: ConfigReader, splitBy: SplitBy): readonly StepSpec[] | null => {
   const isSelectorSwitch = splitBy === 'selector';
-  const isBlueGreen =
-    readChoiceInput(reader, 'strategy', ['canary', 'blue-green'], isSelectorSwitch ? 'blue-green' : 'canary') ===
-    'blue-green';
+  const defaultStrategy = isSelectorSwitch ? 'blue-green' : getInputDefinition('strategy').defaultValue;
+  const isBlueGreen = (readOptionalChoiceInput(reader, 'strategy') ?? defaultStrategy) === 'blue-green';
   if (isSelectorSwitch && !isBlueGreen)
     return reportStrategyConflict(
       reader,
       '`route: selector` switches all traffic at once. Set `strategy: blue-green`, or use `route: replicas` for a canary',
     );
-  const intervalMs = readDurationInput(reader, 'interval', DEFAULT_INTERVAL_MS, MS_PER_SECOND);
-  const keepMs = readDurationInput(reader, 'keep-stable', DEFAULT_KEEP_STABLE_MS, MS_PER_SECOND);
+  const intervalMs = readDurationInput(reader, 'interval');
+  const keepMs = readDurationInput(reader, 'keep-stable');
   const weightsInput = reader.getInput('weights');
-  const defaultWeights = splitBy === 'replicas' ? DEFAULT_REPLICAS_WEIGHTS : DEFAULT_WEIGHTS;
   if (weightsInput !== null && reader.hasTypeError(weightsInput.tree.place.path)) return null;
   if (!isBlueGreen) reportKeepStableWithoutBlueGreen(reader);
   else if (splitBy === 'replicas')
@@ -228,10 +235,9 @@ const buildStepsFromWeights = (reader: ConfigReader, splitBy: SplitBy): readonly
       reader,
       '`blue-green` sends all traffic to one version, but with `route: replicas` stable keeps receiving traffic. Use `route: selector`',
     );
-  const fallback = isSelectorSwitch ? [0] : isBlueGreen ? DEFAULT_BLUE_GREEN_WEIGHTS : defaultWeights;
   const weights =
     weightsInput === null
-      ? fallback
+      ? getDefaultPercentages(splitBy, isBlueGreen).map((percent) => percent * 100)
       : readWeightList(splitOnCommasAndLines(weightsInput.tree), weightsInput.tree.place, reader.report);
   const steps = weights?.map((weight) => ({ weight, intervalMs, approval: false })) ?? null;
   if (steps === null || !isBlueGreen) return steps;
@@ -301,7 +307,7 @@ const readStepEntry = (tree: MapTree, reader: ConfigReader): StepSpec | null => 
   if (weight?.ok !== true || interval?.ok === false) return null;
   return {
     weight: weight.value,
-    intervalMs: interval?.value ?? DEFAULT_INTERVAL_MS,
+    intervalMs: interval?.value ?? getDefaultDuration('interval'),
     approval: getScalar('approval')?.value === true,
   };
 };

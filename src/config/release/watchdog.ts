@@ -1,16 +1,14 @@
-import { getInputPosition } from '../../findings/position.ts';
 import type { WatchdogSpec } from '../../model/spec.ts';
-import type { Ms } from '../../util/units.ts';
 import { findImageProblem } from '../hints/image.ts';
-import { type ConfigReader, getScalarInput, readDurationInput, readObjectNameInput } from '../text/fields.ts';
+import {
+  type ConfigReader,
+  getScalarInput,
+  locateInput,
+  readDurationInput,
+  readObjectNameInput,
+} from '../text/fields.ts';
 import { quoteUserValue } from '../text/words.ts';
 
-const DEFAULT_WATCHDOG_AFTER_MS: Ms = 60_000;
-/**
- * The Lease is renewed every 10s and expires after 30s. A watchdog that acted sooner would take traffic away from a run
- * that still holds the lock and only missed one or two renewals.
- */
-const MIN_WATCHDOG_AFTER_MS: Ms = 30_000;
 const DIGEST_SUFFIX = /@sha256:[0-9a-f]{64}$/;
 
 /**
@@ -27,7 +25,7 @@ const findUnpinnedImageProblem = (image: string): string | null =>
 export const readWatchdogSpec = (reader: ConfigReader): WatchdogSpec | null => {
   const imageTree = getScalarInput(reader, 'watchdog-image');
   const serviceAccount = readObjectNameInput(reader, 'watchdog-service-account', 'subdomain');
-  const afterMs = readDurationInput(reader, 'watchdog-after', DEFAULT_WATCHDOG_AFTER_MS, MIN_WATCHDOG_AFTER_MS);
+  const afterMs = readDurationInput(reader, 'watchdog-after');
   const image = imageTree?.text.trim() ?? null;
   if (imageTree === null || image === null) {
     reportMissingWatchdogImage(reader);
@@ -37,14 +35,14 @@ export const readWatchdogSpec = (reader: ConfigReader): WatchdogSpec | null => {
   if (imageError !== null) reader.report(imageTree.place, imageError);
   if (reader.getInput('watchdog-service-account') === null)
     reader.report(
-      getInputPosition('watchdog-service-account'),
+      locateInput(reader, 'watchdog-service-account'),
       '`watchdog-service-account` is missing. The watchdog Job needs a ServiceAccount with the Role that `command: plan` prints',
     );
   return serviceAccount === null ? null : { image, serviceAccount, afterMs };
 };
 
 const reportMissingWatchdogImage = (reader: ConfigReader): void => {
-  for (const name of ['watchdog-service-account', 'watchdog-after']) {
+  for (const name of ['watchdog-service-account', 'watchdog-after'] as const) {
     const input = reader.getInput(name);
     if (input !== null) reader.report(input.tree.place, 'This input requires `watchdog-image`');
   }

@@ -1,3 +1,4 @@
+import type { InputName } from '../inputs/inputs.ts';
 import { NOTIFIER_INPUTS, type NotifierInput } from '../inputs/notifier-inputs.ts';
 import { parseHeaderLines } from '../providers/prometheus-headers.ts';
 import {
@@ -86,8 +87,10 @@ const listNotifierSecrets = ({ form }: NotifierInput, text: string): readonly st
   ];
 };
 
+type SecretExtractor = (text: string) => readonly string[];
+
 /** Maps each input that holds credentials to a function that lists its secret parts. */
-const SECRET_EXTRACTORS: Readonly<Record<string, (text: string) => readonly string[]>> = {
+const SECRET_EXTRACTORS: Readonly<Record<string, SecretExtractor>> = {
   ...Object.fromEntries(
     NOTIFIER_INPUTS.filter(({ secret }) => secret).map((input) => [
       input.name,
@@ -106,12 +109,13 @@ const SECRET_EXTRACTORS: Readonly<Record<string, (text: string) => readonly stri
   'load-headers': (text) => parseHeaderLines(text).flatMap((line) => listHeaderSecrets(line.text)),
   'load-url': (text) => [...listUrlSecrets(text), ...findCredentialsInText(text)],
   'web-ca': listSecretsInCaBundle,
-};
+} satisfies Partial<Record<InputName, SecretExtractor>>;
+
 /**
  * In these inputs, `name=value` is not a credential: `secret="abc"` is a PromQL matcher, and `token=abc` sets a
  * container's image.
  */
-const INPUTS_WITH_ASSIGNMENTS = ['image', 'metrics'];
+const INPUTS_WITH_ASSIGNMENTS: readonly string[] = ['image', 'metrics'] satisfies InputName[];
 
 /**
  * Lists every value that must be masked before anything is printed, including secrets that were put in the wrong input.

@@ -48,6 +48,13 @@ export const parseDuration = (text: string, minMs: Ms, maxMs: Ms = MAX_DURATION_
   return ok(duration);
 };
 
+/** Parses a duration from the table of inputs. Throws if it is invalid, because that is a bug and not a user's error. */
+export const parseDurationConstant = (text: string): Ms => {
+  const duration = parseMilliseconds(text);
+  if (duration === null) throw new Error(`Invalid duration in the table of inputs: ${text}`);
+  return duration;
+};
+
 /** Returns null if the text is not a duration, or if its units are out of order, as in the likely typo `30s1h`. */
 const parseMilliseconds = (text: string): Ms | null => {
   let [total, offset, lastUnitIndex] = [0, 0, -1];

@@ -6,10 +6,13 @@ import {
   type OtherWorkload,
 } from '../../kube/objects/other-workloads.ts';
 import type { Ms } from '../../util/units.ts';
+import type { InputChoice, InputName, InputNameWith } from '../inputs/inputs.ts';
+import { getInputDefinition } from '../inputs/inputs.ts';
 import { findRandomLookingStrings } from './credentials.ts';
-import { MAX_DURATION_MS, parseDuration } from './durations.ts';
+import { MAX_DURATION_MS, MS_PER_SECOND, parseDuration, parseDurationConstant } from './durations.ts';
 import { findObjectNameProblem, type NameForm, readObjectName } from './names.ts';
 import type { WorkspaceFileResult } from './path.ts';
+import type { SourcePosition } from './tree.ts';
 import { type ConfigReporter, type ScalarTree, type Tree, withDefaultRule } from './tree.ts';
 import { quoteUserValue, suggestClosestName } from './words.ts';
 
@@ -21,12 +24,12 @@ export interface InputValue {
 
 export interface ConfigReader extends ConfigReporter {
   /** Returns null if the input is set neither in the workflow nor in the config file. */
-  readonly getInput: (name: string) => InputValue | null;
+  readonly getInput: (name: InputName) => InputValue | null;
   /**
    * Returns true if the input may have been set in text that could not be read, such as an invalid config file. The
    * input must then not be reported as missing.
    */
-  readonly isPossiblyUnread: (name: string) => boolean;
+  readonly isPossiblyUnread: (name: InputName) => boolean;
   readonly readWorkspaceFile: (path: string) => WorkspaceFileResult;
   readonly isJobFile: (path: string) => boolean;
   readonly findConversions: FindConversions;
@@ -35,34 +38,59 @@ export interface ConfigReader extends ConfigReporter {
 }
 
 /** Returns an input's scalar node. Returns null if the input is unset, is not a scalar, or already has a type error. */
-export const getScalarInput = (reader: ConfigReader, name: string): ScalarTree | null => {
+export const getScalarInput = (reader: ConfigReader, name: InputName): ScalarTree | null => {
   const tree = reader.getInput(name)?.tree;
   return tree?.kind === 'scalar' && !reader.hasTypeError(tree.place.path) ? tree : null;
 };
 
-export const readTextInput = (reader: ConfigReader, name: string): string | null => {
+export const readTextInput = (reader: ConfigReader, name: InputName): string | null => {
   const text = getScalarInput(reader, name)?.text.trim() ?? '';
   return text === '' ? null : text;
 };
 
 /** Returns an input's parsed value. Returns null if the input is unset or already has a type error. */
-export const getValidInput = (reader: ConfigReader, name: string): Tree | null => {
+export const getValidInput = (reader: ConfigReader, name: InputName): Tree | null => {
   const tree = reader.getInput(name)?.tree ?? null;
   return tree === null || reader.hasTypeError(tree.place.path) ? null : tree;
 };
 
-export const readDurationInput = (
+/** Returns the position of an input's value. If the input is unset, the position only has its name. */
+export const locateInput = (reader: ConfigReader, name: InputName): SourcePosition =>
+  reader.getInput(name)?.tree.place ?? getInputPosition(name);
+
+/** Reads a duration within the input's limits. Returns null if it is unset, or is invalid and was reported. */
+export const readOptionalDurationInput = (
   reader: ConfigReader,
-  name: string,
-  fallback: Ms,
-  minMs: Ms,
-  maxMs: Ms = MAX_DURATION_MS,
-): Ms => {
+  name: InputNameWith<{ type: 'duration' }>,
+): Ms | null => {
   const tree = getScalarInput(reader, name);
-  if (tree === null) return fallback;
+  if (tree === null) return null;
+  const { minDuration, maxDuration } = getInputDefinition(name);
+  const minMs = minDuration === null ? MS_PER_SECOND : parseDurationConstant(minDuration);
+  const maxMs = maxDuration === null ? MAX_DURATION_MS : parseDurationConstant(maxDuration);
   const duration = parseDuration(tree.text.trim(), minMs, maxMs);
-  if (!duration.ok) reader.report(tree.place, duration.problem, 'invalid-duration');
-  return duration.ok ? duration.value : fallback;
+  if (duration.ok) return duration.value;
+  reader.report(tree.place, duration.problem, 'invalid-duration');
+  return null;
+};
+
+type DurationWithDefault = InputNameWith<{ type: 'duration'; defaultValue: string }>;
+
+export const getDefaultDuration = (name: DurationWithDefault): Ms =>
+  parseDurationConstant(getInputDefinition(name).defaultValue);
+
+/** Reads a duration input. Returns its default if it is unset, or is invalid and was reported. */
+export const readDurationInput = (reader: ConfigReader, name: DurationWithDefault): Ms =>
+  readOptionalDurationInput(reader, name) ?? getDefaultDuration(name);
+
+/** Reads an integer of at least 1. Returns null if the input is unset, or is invalid and was reported. */
+export const readCountInput = (reader: ConfigReader, name: InputNameWith<{ type: 'number' }>): number | null => {
+  const tree = getScalarInput(reader, name);
+  if (tree === null) return null;
+  const text = tree.text.trim();
+  if (/^\d{1,15}$/.test(text) && Number(text) >= 1) return Number(text);
+  reader.report(tree.place, `Expected an integer of at least 1, got ${quoteUserValue(text)}`);
+  return null;
 };
 
 /** Maps words that other tools use to the equivalent value here, for "Did you mean" suggestions. */
@@ -87,30 +115,41 @@ const suggestChoice = (text: string, choices: readonly string[]): string => {
   return choices.includes(synonym) ? `. Did you mean \`${synonym}\`?` : suggestClosestName(text, choices);
 };
 
-/** Reads an input that must be one of a fixed list of values. Reports any other value, and returns the fallback. */
-export const readChoiceInput = <const Choice extends string, const Fallback extends string | null>(
+/** Reads an input that must be one of `choices`. Returns null if it is unset, or has another value and was reported. */
+export const readInputAsOneOf = <const Choice extends string>(
   reader: ConfigReader,
-  name: string,
+  name: InputName,
   choices: readonly Choice[],
-  fallback: Fallback,
-): Choice | Fallback => {
+): Choice | null => {
   const tree = getScalarInput(reader, name);
-  if (tree === null) return fallback;
+  if (tree === null) return null;
   const text = tree.text.trim();
   const matchingChoice = choices.find((choice) => choice === text);
-  if (matchingChoice === undefined)
-    reader.report(tree.place, `Unknown value ${quoteUserValue(text)}${suggestChoice(text, choices)}`, 'unknown-value');
-  return matchingChoice ?? fallback;
+  if (matchingChoice !== undefined) return matchingChoice;
+  reader.report(tree.place, `Unknown value ${quoteUserValue(text)}${suggestChoice(text, choices)}`, 'unknown-value');
+  return null;
 };
 
-export const readFlagDefaultingToTrue = (reader: ConfigReader, name: string): boolean =>
-  readChoiceInput(reader, name, ['true', 'false'], 'true') === 'true';
+/** Reads a choice input. Returns null if it is unset, or is invalid and was reported. */
+export const readOptionalChoiceInput = <Name extends InputNameWith<{ allowed: readonly string[] }>>(
+  reader: ConfigReader,
+  name: Name,
+): InputChoice<Name> | null => readInputAsOneOf(reader, name, getInputDefinition(name).allowed);
+
+/** Reads a choice input. Returns its default if it is unset, or is invalid and was reported. */
+export const readChoiceInput = <Name extends InputNameWith<{ allowed: readonly string[]; defaultValue: string }>>(
+  reader: ConfigReader,
+  name: Name,
+): InputChoice<Name> => readOptionalChoiceInput(reader, name) ?? getInputDefinition(name).defaultValue;
+
+export const readBooleanInput = (reader: ConfigReader, name: InputNameWith<{ type: 'boolean' }>): boolean =>
+  readChoiceInput(reader, name) === 'true';
 
 /**
  * The kind prefixes that each input accepts, as kubectl prints and accepts them, for example
  * `deployment.apps/checkout`.
  */
-const KIND_PREFIX_BY_INPUT: Readonly<Record<string, RegExp>> = {
+const KIND_PREFIX_BY_INPUT: Readonly<Partial<Record<InputName, RegExp>>> = {
   deployment: /^(?:deployments?|deploy)(?:\.apps)?(?:\/|\s+)/i,
   'canary-deployment': /^(?:deployments?|deploy)(?:\.apps)?(?:\/|\s+)/i,
   service: /^(?:services?|svc)(?:\/|\s+)/i,
@@ -137,7 +176,7 @@ export const namesArgoRollout = (reader: ConfigReader): boolean =>
  * Explains why a name with the prefix of another workload kind cannot be released. Returns null if the name has no
  * known kind prefix.
  */
-const findUnsupportedKindProblem = (name: string, text: string): string | null => {
+const findUnsupportedKindProblem = (name: InputName, text: string): string | null => {
   const [kind = '', ...rest] = text.split('/');
   const workloadKind = name.endsWith('deployment') && rest.length === 1 ? findOtherWorkloadKind(kind) : null;
   return workloadKind === null
@@ -172,7 +211,7 @@ const MANIFEST_FILE_NAME = /(?:^|[\w-])\.(?:ya?ml|json)$/i;
  * Reads the name of a Kubernetes object from an input. A matching kind prefix, such as `service/`, is accepted and
  * removed.
  */
-export const readObjectNameInput = (reader: ConfigReader, name: string, form: NameForm): string | null => {
+export const readObjectNameInput = (reader: ConfigReader, name: InputName, form: NameForm): string | null => {
   const tree = getValidInput(reader, name);
   if (tree?.kind !== 'scalar') return null;
   const hasOtherKindPrefix =
@@ -223,7 +262,7 @@ const lowerCaseIfNeeded = (text: string, form: NameForm): string => {
 };
 
 /** Reports a missing input, unless it may be in a file that could not be read. */
-export const requireInput = (reader: ConfigReader, name: string, hint = ''): void => {
+export const requireInput = (reader: ConfigReader, name: InputName, hint = ''): void => {
   if (reader.getInput(name) === null && !reader.isPossiblyUnread(name))
     reader.report(
       getInputPosition(name),

@@ -1,7 +1,7 @@
-import { getInputPosition } from '../../findings/position.ts';
 import type { ProviderKind, ProviderSettings } from '../../model/provider-kind.ts';
 import type { PrometheusSpec, ProviderSpec } from '../../model/providers-spec.ts';
 import type { Ms } from '../../util/units.ts';
+import type { InputName } from '../inputs/inputs.ts';
 import { VENDOR_INPUTS } from '../inputs/inputs.ts';
 import { readCloudAuth } from '../providers/auth.ts';
 import { API_SERVER_CONSUMED_HEADER, readCaCertificates } from '../providers/prometheus.ts';
@@ -12,7 +12,7 @@ import {
 } from '../providers/prometheus-address.ts';
 import { type Header, readHeadersInput } from '../providers/prometheus-headers.ts';
 import { formatDurationInput, parseDuration } from '../text/durations.ts';
-import { type ConfigReader, getScalarInput, getValidInput } from '../text/fields.ts';
+import { type ConfigReader, getScalarInput, getValidInput, locateInput } from '../text/fields.ts';
 import { stripSurroundingQuotes } from '../text/quotes.ts';
 import { findClosestName, formatBacktickList, suggestClosestName } from '../text/words.ts';
 
@@ -25,8 +25,8 @@ export interface ParsedVendorConfig {
 const PROMQL_PROVIDER_NAME = /^(?:prometheus|thanos|mimir|cortex|victoriametrics|grafanacloud)$/;
 const normaliseProviderName = (text: string): string => text.toLowerCase().replace(/[\s_-]/g, '');
 
-const reportInputError = (reader: ConfigReader, name: string, message: string): void =>
-  reader.report(reader.getInput(name)?.tree.place ?? getInputPosition(name), message);
+const reportInputError = (reader: ConfigReader, name: InputName, message: string): void =>
+  reader.report(locateInput(reader, name), message);
 
 const readProviderKind = (reader: ConfigReader, kinds: readonly ProviderKind[]): ProviderKind | null => {
   const providerName = normaliseProviderName(getScalarInput(reader, 'store')?.text ?? '');
@@ -70,7 +70,7 @@ const reportServiceProxyConflicts = (reader: ConfigReader, kind: ProviderKind, h
   const advice = "Use the provider's `https://…` URL";
   if (!kind.inCluster)
     reportInputError(reader, 'store-url', `${kind.title} cannot be queried through the API server. ${advice}`);
-  for (const name of ['store-ca', 'store-login'])
+  for (const name of ['store-ca', 'store-login'] as const)
     if (reader.getInput(name) !== null)
       reportInputError(
         reader,
@@ -191,7 +191,7 @@ const readVendorSettings = (
   kind: ProviderKind,
 ): Pick<ProviderSpec, 'settings' | 'bucketMs' | 'delayMs'> => {
   const tree = getScalarInput(reader, SETTINGS_INPUT);
-  const report: ReportMessage = (message) => reader.report(tree?.place ?? getInputPosition(SETTINGS_INPUT), message);
+  const report: ReportMessage = (message) => reader.report(locateInput(reader, SETTINGS_INPUT), message);
   const userSettings = parseSettingPairs(tree?.text ?? '', [...Object.keys(kind.settings), 'bucket', 'delay'], report);
   const settings = Object.entries(kind.settings).map(([name, { form, example, default: defaultValue }]) => {
     const value = userSettings.get(name);

@@ -119,6 +119,21 @@ describe('the input table', () => {
     expect(result.warnings.filter(({ at }) => at !== undefined).map(formatFindingWithPosition)).toEqual([]);
   });
 
+  // These defaults are excluded: setting `min-requests` also makes it apply to each step, and the notifiers add their URLs.
+  const inputsWithDefault = INPUTS.filter(
+    ({ name, defaultValue }) => defaultValue !== null && !['min-requests', 'slack-url', 'pagerduty-url'].includes(name),
+  );
+
+  test.each(inputsWithDefault)('setting `$name` to its default equals leaving it unset', ({ name, defaultValue }) => {
+    const parseWithValue = (value: string) => {
+      const inputs = { ...getExampleInputs('image', 'deployment'), ...REQUIRED_COMPANION_INPUTS[name], [name]: value };
+      return parseConfigToSpec({ inputs, unknownInputs: [], file: null }, ADAPTER_CATALOG);
+    };
+
+    expect(parseWithValue('')).toHaveProperty('spec');
+    expect(parseWithValue(defaultValue ?? '')).toEqual(parseWithValue(''));
+  });
+
   test('describes each input in one short sentence', () => {
     const isOneShortSentence = (text: string): boolean => /^[A-Z].{0,110}\.$/.test(text) && !/\. |;/.test(text);
 
