@@ -1,9 +1,15 @@
 // Reads `helm`, `apply`, `followers`, `migrations` and `prune`, and rejects the inputs that conflict with them.
 
 import type { ApplicationSpec } from '../../model/application.ts';
-import type { Spec } from '../../model/spec.ts';
+import type { Spec, Until } from '../../model/spec.ts';
 import type { InputName } from '../inputs/inputs.ts';
-import { type ConfigReader, getValidInput, readNonDeploymentKind, readTextInput } from '../text/fields.ts';
+import {
+  type ConfigReader,
+  getValidInput,
+  readNonDeploymentKind,
+  readTextInput,
+  rejectInputIfSet,
+} from '../text/fields.ts';
 import { splitOnCommasAndLines } from '../text/tree.ts';
 
 const APPLICATION_INPUTS = ['helm', 'apply', 'followers', 'migrations'] as const;
@@ -22,48 +28,48 @@ const readFollowersInput = (reader: ConfigReader): string | null =>
 export const readApplicationSpec = (
   reader: ConfigReader,
   images: Spec['images'] | null,
-): { readonly application?: ApplicationSpec } =>
-  APPLICATION_INPUTS.every((name) => reader.getInput(name) === null)
-    ? {}
-    : {
-        application: {
-          // `helm` is never taken from the config file, because a pull request can change that file and Helm can run
-          // other programs.
-          helm: reader.getInput('helm')?.source === 'input' ? readTextInput(reader, 'helm') : null,
-          apply: readStringListInput(reader, 'apply'),
-          images: (images ?? []).map(({ image }) => image),
-          followers: readFollowersInput(reader),
-          migrations: readStringListInput(reader, 'migrations'),
-          prune: readTextInput(reader, 'prune'),
-          ...(reader.getInput('namespace') !== null && { isNamespaceGiven: true }),
-        },
-      };
+): { readonly application?: ApplicationSpec } => {
+  if (APPLICATION_INPUTS.every((name) => reader.getInput(name) === null)) return {};
+  return {
+    application: {
+      // `helm` is never taken from the config file, because a pull request can change that file and Helm can run other
+      // programs.
+      helm: reader.getInput('helm')?.source === 'input' ? readTextInput(reader, 'helm') : null,
+      apply: readStringListInput(reader, 'apply'),
+      images: (images ?? []).map(({ image }) => image),
+      followers: readFollowersInput(reader),
+      migrations: readStringListInput(reader, 'migrations'),
+      prune: readTextInput(reader, 'prune'),
+      ...(reader.getInput('namespace') !== null && { isNamespaceGiven: true }),
+    },
+  };
+};
 
 /** Returns true if a Helm chart or applied manifests define the new version, so that `image` is not needed. */
 export const usesHelmOrApply = (reader: ConfigReader): boolean =>
   reader.getInput('helm') !== null || reader.getInput('apply') !== null;
 
-export const reportApplicationConflicts = (reader: ConfigReader, { until }: Spec['conduct']): void => {
-  const rejectInput = (name: InputName, message: string): void => {
-    const input = reader.getInput(name);
-    if (input !== null) reader.report(input.tree.place, message);
-  };
+export const rejectPruneWithoutApply = (reader: ConfigReader): void => {
   if (reader.getInput('apply') === null)
-    rejectInput('prune', 'This input needs `apply`. Helm removes the objects of a chart by itself');
+    rejectInputIfSet(reader, 'prune', 'This input needs `apply`. Helm removes the objects of a chart by itself');
+};
+
+/** Rejects the inputs and workloads that cannot be combined with `helm`, `apply`, `followers` or `migrations`. */
+export const rejectInputsUnsupportedByWholeRelease = (reader: ConfigReader, until: Until | null): void => {
   const usedInput = APPLICATION_INPUTS.find((name) => reader.getInput(name) !== null);
   if (usedInput === undefined) return;
-  const reportConflict = (name: InputName, advice: string): void =>
-    rejectInput(name, `This input cannot be combined with \`${usedInput}\`. ${advice}`);
-  if (usedInput === 'helm') reportConflict('apply', 'Choose one of them');
+  const rejectCombination = (name: InputName, advice: string): void =>
+    rejectInputIfSet(reader, name, `This input cannot be combined with \`${usedInput}\`. ${advice}`);
+  if (usedInput === 'helm') rejectCombination('apply', 'Choose one of them');
   if (usesHelmOrApply(reader)) {
     const imageLocation = usedInput === 'helm' ? 'with `--set` in `helm`' : 'in the manifests';
-    reportConflict('image', `Set the image ${imageLocation}`);
-    reportConflict('followers', `\`${usedInput}\` already releases all its workloads`);
+    rejectCombination('image', `Set the image ${imageLocation}`);
+    rejectCombination('followers', `\`${usedInput}\` already releases all its workloads`);
   }
-  reportConflict('manifest', 'Use `apply` to release the whole file');
-  reportConflict('canary-deployment', 'Remove it, and the action creates the canary');
+  rejectCombination('manifest', 'Use `apply` to release the whole file');
+  rejectCombination('canary-deployment', 'Remove it, and the action creates the canary');
   if (until?.kind === 'promotion')
-    rejectInput('until', `\`until: promotion\` cannot be combined with \`${usedInput}\`. Use a weight`);
+    rejectInputIfSet(reader, 'until', `\`until: promotion\` cannot be combined with \`${usedInput}\`. Use a weight`);
   if (reader.hasExternalController === true || readNonDeploymentKind(reader)?.workload !== undefined)
-    rejectInput(usedInput, 'This input needs a Deployment that no other controller releases');
+    rejectInputIfSet(reader, usedInput, 'This input needs a Deployment that no other controller releases');
 };

@@ -1,4 +1,5 @@
 // Parses the inputs for generated load: `load`, `load-headers` and `load-url`.
+
 import {
   isSafeHttpMethod,
   LOAD_METHODS,
@@ -18,7 +19,7 @@ import { API_SERVER_CONSUMED_HEADER } from '../providers/prometheus.ts';
 import { sendsCredentialsUnencrypted } from '../providers/prometheus-address.ts';
 import { readHeadersInput } from '../providers/prometheus-headers.ts';
 import { MS_PER_SECOND } from '../text/durations.ts';
-import { type ConfigReader, getScalarInput, getValidInput } from '../text/fields.ts';
+import { type ConfigReader, getScalarInput, getValidInput, isInputCertainlyUnset } from '../text/fields.ts';
 import { findMapEntry, type MapTree, type ScalarTree } from '../text/tree.ts';
 import { quoteUserValue, suggestClosestName } from '../text/words.ts';
 import { readCheckTimeout, readExpectedStatusCode, readPortAndScheme } from './checks.ts';
@@ -87,7 +88,7 @@ const readLoadUrl = (node: ScalarTree, reader: ConfigReader): string => {
     );
     return '';
   }
-  if (reader.getInput('preview') === null && !reader.isPossiblyUnread('preview'))
+  if (isInputCertainlyUnset(reader, 'preview'))
     reader.report(
       node.place,
       '`load-url` needs `preview` to address the new version. Add `preview: header x-canary=always`, or remove `load-url`',
@@ -115,7 +116,7 @@ const readLoadHeaders = (reader: ConfigReader, url: string | null): LoadSpec['he
 export const readLoadSpec = (reader: ConfigReader): Pick<Spec, 'load'> => {
   const { report } = reader;
   const [tree, address] = [getValidInput(reader, 'load'), getScalarInput(reader, 'load-url')];
-  if (reader.getInput('load') === null && !reader.isPossiblyUnread('load'))
+  if (isInputCertainlyUnset(reader, 'load'))
     for (const node of [address, getScalarInput(reader, 'load-headers')])
       if (node !== null) report(node.place, 'This input requires `load`. Add the requests to send, such as `load: /`');
   if (tree?.kind !== 'list') return {};

@@ -1,21 +1,17 @@
 // Reads the inputs for pauses, approvals, cancellation and the rollout lock.
+
 import type { RolloutPolicy, Spec, StepSpec, Until } from '../../model/spec.ts';
 import type { BasisPoints, Ms } from '../../util/units.ts';
 import { formatDurationInput } from '../text/durations.ts';
 import {
   type ConfigReader,
   getValidInput,
+  locateInput,
   readBooleanInput,
   readChoiceInput,
   readDurationInput,
 } from '../text/fields.ts';
-import {
-  type ReportError,
-  type SourcePosition,
-  splitOnCommasAndLines,
-  type TextPart,
-  type Tree,
-} from '../text/tree.ts';
+import { type ReportError, splitOnCommasAndLines, type TextPart, type Tree } from '../text/tree.ts';
 import { findClosestName, formatBacktickList, quoteUserValue } from '../text/words.ts';
 import { formatWeightInput, parseWeightInput } from './steps.ts';
 
@@ -114,17 +110,17 @@ const describeInvalidUntil = (text: string): string => {
     : `${quoteUserValue(text)} is neither a weight nor \`promotion\`${hint}`;
 };
 
-/** Reports an `until` weight that no step has, because the rollout would never pause there. */
-export const reportUnreachableUntilWeight = (
-  until: Until,
+/** Rejects an `until` weight that no step has, because the rollout would never pause there. */
+export const rejectUntilWeightWithoutStep = (
+  reader: ConfigReader,
+  until: Until | null,
   steps: readonly StepSpec[],
-  target: { readonly place: SourcePosition; readonly report: ReportError },
 ): void => {
   const weights = steps.map(({ weight }) => weight);
+  if (until?.kind !== 'weight' || weights.includes(until.weight)) return;
   const validWeights = formatBacktickList(weights.map(formatWeightInput));
-  if (until.kind === 'promotion' || weights.includes(until.weight)) return;
-  target.report(
-    target.place,
+  reader.report(
+    locateInput(reader, 'until'),
     `No step has weight \`${formatWeightInput(until.weight)}\`. Did you mean \`${formatWeightInput(findClosestWeight(until.weight, weights))}\`? Valid values: ${validWeights}, or \`promotion\``,
   );
 };

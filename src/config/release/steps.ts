@@ -17,6 +17,7 @@ import {
   locateInput,
   readDurationInput,
   readOptionalChoiceInput,
+  rejectInputIfSet,
 } from '../text/fields.ts';
 import {
   findMapEntry,
@@ -114,26 +115,29 @@ export const readRolloutSteps = (reader: ConfigReader, splitBy: SplitBy): readon
   const stepsInput = reader.getInput('steps');
   const configuredSteps =
     stepsInput === null ? buildStepsFromWeights(reader, splitBy) : readStepsInput(stepsInput, reader);
-  if (stepsInput !== null) reportInputsConflictingWithSteps(reader, stepsInput);
+  if (stepsInput !== null) rejectInputsReplacedBySteps(reader, stepsInput);
   if (configuredSteps === null) return null;
   const steps = withZeroWeightMatchStep(configuredSteps, reader);
-  const place = getStepsPosition(reader);
-  if (steps.length > MAX_STEPS) reader.report(place, `Too many steps (${steps.length}). The maximum is ${MAX_STEPS}`);
-  if (splitBy === 'replicas' && steps.some((step) => step.weight >= ALL_TRAFFIC)) {
-    reader.report(
-      place,
-      'Weight `100` is unreachable with `route: replicas`, because stable keeps its pods. End below 100',
-    );
-  }
-  if (splitBy === 'selector') reportPartialWeightsWithSelector(steps, reader);
-  else reportUselessZeroWeight(steps, reader);
+  if (steps.length > MAX_STEPS)
+    reader.report(getStepsPosition(reader), `Too many steps (${steps.length}). The maximum is ${MAX_STEPS}`);
+  if (splitBy === 'replicas') rejectFullWeightWithReplicas(steps, reader);
+  if (splitBy === 'selector') rejectPartialWeightsWithSelector(steps, reader);
+  else rejectUselessZeroWeight(steps, reader);
   warnOfShortInterval(steps, reader);
   warnOfRatioLikeWeights(steps, reader);
   return steps;
 };
 
+const rejectFullWeightWithReplicas = (steps: readonly StepSpec[], reader: ConfigReader): void => {
+  if (steps.some((step) => step.weight >= ALL_TRAFFIC))
+    reader.report(
+      getStepsPosition(reader),
+      'Weight `100` is unreachable with `route: replicas`, because stable keeps its pods. End below 100',
+    );
+};
+
 /** `route: selector` only supports the weights 0 and 100, because a Service selects either stable or the canary. */
-const reportPartialWeightsWithSelector = (steps: readonly StepSpec[], reader: ConfigReader): void => {
+const rejectPartialWeightsWithSelector = (steps: readonly StepSpec[], reader: ConfigReader): void => {
   const weights = steps.map(({ weight }) => formatWeightInput(weight)).join(', ');
   if (weights === '0, 100') return;
   const advice = reader.getInput('steps') === null ? 'Remove `weights`' : 'Use one step for each';
@@ -160,10 +164,10 @@ export const resolveSelectorSwitchFallback = (
 };
 
 /**
- * At weight 0, only `preview` or `match` requests reach the canary. Reports a step at weight 0 without either input, or
+ * At weight 0, only `preview` or `match` requests reach the canary. Rejects a step at weight 0 without either input, or
  * without later steps.
  */
-const reportUselessZeroWeight = ([first, ...laterSteps]: readonly StepSpec[], reader: ConfigReader): void => {
+const rejectUselessZeroWeight = ([first, ...laterSteps]: readonly StepSpec[], reader: ConfigReader): void => {
   if (first?.weight !== 0) return;
   const place = getStepsPosition(reader);
   if (laterSteps.length === 0)
@@ -180,15 +184,13 @@ const getStepsPosition = (reader: ConfigReader): SourcePosition =>
   (reader.getInput('steps') ?? reader.getInput('weights') ?? reader.getInput('interval'))?.tree.place ??
   locateInput(reader, 'weights');
 
-const reportInputsConflictingWithSteps = (reader: ConfigReader, stepsInput: InputValue): void => {
-  for (const name of ['weights', 'interval', 'strategy', 'keep-stable'] as const) {
-    const conflictingInput = reader.getInput(name);
-    if (conflictingInput !== null)
-      reader.report(
-        conflictingInput.tree.place,
-        `\`${name}\` cannot be combined with \`steps\` (set in \`${stepsInput.tree.place.file}\`). Remove \`${name}\` or \`steps\``,
-      );
-  }
+const rejectInputsReplacedBySteps = (reader: ConfigReader, stepsInput: InputValue): void => {
+  for (const name of ['weights', 'interval', 'strategy', 'keep-stable'] as const)
+    rejectInputIfSet(
+      reader,
+      name,
+      `\`${name}\` cannot be combined with \`steps\` (set in \`${stepsInput.tree.place.file}\`). Remove \`${name}\` or \`steps\``,
+    );
 };
 
 /** Warns about weights such as `0.1, 0.5, 1`, which may be meant as ratios but are read as percentages. */
@@ -229,7 +231,7 @@ const buildStepsFromWeights = (reader: ConfigReader, splitBy: SplitBy): readonly
   const keepMs = readDurationInput(reader, 'keep-stable');
   const weightsInput = reader.getInput('weights');
   if (weightsInput !== null && reader.hasTypeError(weightsInput.tree.place.path)) return null;
-  if (!isBlueGreen) reportKeepStableWithoutBlueGreen(reader);
+  if (!isBlueGreen) rejectKeepStableWithoutBlueGreen(reader);
   else if (splitBy === 'replicas')
     return reportStrategyConflict(
       reader,
@@ -246,10 +248,10 @@ const buildStepsFromWeights = (reader: ConfigReader, splitBy: SplitBy): readonly
 };
 
 /**
- * Reports `keep-stable` without blue-green. It is tolerated in a shared config file if the workflow overrides
+ * Rejects `keep-stable` without blue-green. It is tolerated in a shared config file if the workflow overrides
  * `strategy`, because other releases may need it.
  */
-const reportKeepStableWithoutBlueGreen = (reader: ConfigReader): void => {
+const rejectKeepStableWithoutBlueGreen = (reader: ConfigReader): void => {
   const keepStableInput = reader.getInput('keep-stable');
   const isStrategyOverridden = keepStableInput?.source === 'file' && reader.getInput('strategy')?.source === 'input';
   if (keepStableInput !== null && !isStrategyOverridden)
@@ -312,8 +314,8 @@ const readStepEntry = (tree: MapTree, reader: ConfigReader): StepSpec | null => 
   };
 };
 
-/** Reports steps whose total duration reaches `timeout`, because every healthy release would then time out. */
-export const reportStepsExceedingTimeout = (steps: readonly StepSpec[], timeoutMs: Ms, reader: ConfigReader): void => {
+/** Rejects steps whose total duration reaches `timeout`, because every healthy release would then time out. */
+export const rejectStepsExceedingTimeout = (steps: readonly StepSpec[], timeoutMs: Ms, reader: ConfigReader): void => {
   const totalMs = steps.reduce((sum, step) => sum + step.intervalMs, 0);
   if (totalMs < timeoutMs) return;
   const place = reader.getInput('timeout')?.tree.place ?? getStepsPosition(reader);

@@ -6,6 +6,7 @@ import {
   locateInput,
   readDurationInput,
   readObjectNameInput,
+  rejectInputIfSet,
 } from '../text/fields.ts';
 import { quoteUserValue } from '../text/words.ts';
 
@@ -26,11 +27,11 @@ export const readWatchdogSpec = (reader: ConfigReader): WatchdogSpec | null => {
   const imageTree = getScalarInput(reader, 'watchdog-image');
   const serviceAccount = readObjectNameInput(reader, 'watchdog-service-account', 'subdomain');
   const afterMs = readDurationInput(reader, 'watchdog-after');
-  const image = imageTree?.text.trim() ?? null;
-  if (imageTree === null || image === null) {
-    reportMissingWatchdogImage(reader);
+  if (imageTree === null) {
+    rejectWatchdogInputsWithoutImage(reader);
     return null;
   }
+  const image = imageTree.text.trim();
   const imageError = findUnpinnedImageProblem(image);
   if (imageError !== null) reader.report(imageTree.place, imageError);
   if (reader.getInput('watchdog-service-account') === null)
@@ -41,9 +42,7 @@ export const readWatchdogSpec = (reader: ConfigReader): WatchdogSpec | null => {
   return serviceAccount === null ? null : { image, serviceAccount, afterMs };
 };
 
-const reportMissingWatchdogImage = (reader: ConfigReader): void => {
-  for (const name of ['watchdog-service-account', 'watchdog-after'] as const) {
-    const input = reader.getInput(name);
-    if (input !== null) reader.report(input.tree.place, 'This input requires `watchdog-image`');
-  }
+const rejectWatchdogInputsWithoutImage = (reader: ConfigReader): void => {
+  for (const name of ['watchdog-service-account', 'watchdog-after'] as const)
+    rejectInputIfSet(reader, name, 'This input requires `watchdog-image`');
 };

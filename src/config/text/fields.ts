@@ -261,12 +261,30 @@ const lowerCaseIfNeeded = (text: string, form: NameForm): string => {
   return isOnlyCaseWrong && findRandomLookingStrings(text).length === 0 ? lowerCaseName : text;
 };
 
+/** Returns true if the input is unset, and cannot be in text that could not be read either. */
+export const isInputCertainlyUnset = (reader: ConfigReader, name: InputName): boolean =>
+  reader.getInput(name) === null && !reader.isPossiblyUnread(name);
+
+/** Reports an error at the input's value. Does nothing if the input is unset. */
+export const rejectInputIfSet = (reader: ConfigReader, name: InputName, message: string): void => {
+  const input = reader.getInput(name);
+  if (input !== null) reader.report(input.tree.place, message);
+};
+
 /** Reports a missing input, unless it may be in a file that could not be read. */
 export const requireInput = (reader: ConfigReader, name: InputName, hint = ''): void => {
-  if (reader.getInput(name) === null && !reader.isPossiblyUnread(name))
+  if (isInputCertainlyUnset(reader, name))
     reader.report(
       getInputPosition(name),
       `\`${name}\` is missing. Set it in the workflow or the config file${hint}`,
       'missing-input',
     );
+};
+
+/** Reads `namespace` for a command on one Deployment, which does not accept `*`. */
+export const readNamespaceInput = (reader: ConfigReader): string | null => {
+  const tree = reader.getInput('namespace')?.tree;
+  if (tree?.kind !== 'scalar' || tree.text.trim() !== '*') return readObjectNameInput(reader, 'namespace', 'label');
+  reader.report(tree.place, "`namespace: *` is only valid with `status` and `sweep`. Use the Deployment's namespace");
+  return null;
 };

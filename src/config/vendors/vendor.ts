@@ -12,7 +12,7 @@ import {
 } from '../providers/prometheus-address.ts';
 import { type Header, readHeadersInput } from '../providers/prometheus-headers.ts';
 import { formatDurationInput, parseDuration } from '../text/durations.ts';
-import { type ConfigReader, getScalarInput, getValidInput, locateInput } from '../text/fields.ts';
+import { type ConfigReader, getScalarInput, getValidInput, locateInput, rejectInputIfSet } from '../text/fields.ts';
 import { stripSurroundingQuotes } from '../text/quotes.ts';
 import { findClosestName, formatBacktickList, suggestClosestName } from '../text/words.ts';
 
@@ -66,17 +66,20 @@ const readVendorAddress = (
   return null;
 };
 
-const reportServiceProxyConflicts = (reader: ConfigReader, kind: ProviderKind, headers: readonly Header[]): void => {
+const rejectInputsUnsupportedByServiceProxy = (
+  reader: ConfigReader,
+  kind: ProviderKind,
+  headers: readonly Header[],
+): void => {
   const advice = "Use the provider's `https://…` URL";
   if (!kind.inCluster)
     reportInputError(reader, 'store-url', `${kind.title} cannot be queried through the API server. ${advice}`);
   for (const name of ['store-ca', 'store-login'] as const)
-    if (reader.getInput(name) !== null)
-      reportInputError(
-        reader,
-        name,
-        `This input does not work with \`service://\`, because the API server makes the request. ${advice}`,
-      );
+    rejectInputIfSet(
+      reader,
+      name,
+      `This input does not work with \`service://\`, because the API server makes the request. ${advice}`,
+    );
   if (headers.some(([name]) => API_SERVER_CONSUMED_HEADER.test(name)))
     reportInputError(
       reader,
@@ -109,7 +112,7 @@ const readVendorConnection = (
   if (parsedAddress === null) return null;
   const { address } = parsedAddress;
   if (address.kind === 'service') {
-    reportServiceProxyConflicts(reader, kind, headers);
+    rejectInputsUnsupportedByServiceProxy(reader, kind, headers);
     return { address, headers, ca };
   }
   if (sendsCredentialsUnencrypted(address.url, headers))
@@ -133,8 +136,7 @@ const readVendorConnection = (
 export const readVendorConfig = (reader: ConfigReader, kinds: readonly ProviderKind[]): ParsedVendorConfig | null => {
   if (reader.getInput('store') === null) {
     for (const { name } of VENDOR_INPUTS)
-      if (reader.getInput(name) !== null)
-        reportInputError(reader, name, 'This input requires `store`, such as `store: datadog`');
+      rejectInputIfSet(reader, name, 'This input requires `store`, such as `store: datadog`');
     return null;
   }
   const kind = readProviderKind(reader, kinds);

@@ -1,0 +1,100 @@
+// Decides which configuration errors stop a command that acts on existing rollouts.
+
+import type { Position } from '../findings/finding.ts';
+import type { ConfigFinding } from '../findings/position.ts';
+import type { ControlSpec } from '../model/spec.ts';
+import { targetsAllNamespaces } from './control-spec.ts';
+import { isUrgentCommand } from './inputs/commands.ts';
+import type { InputName } from './inputs/inputs.ts';
+import { findInputDefinition, INPUT_NAMES } from './inputs/inputs.ts';
+import type { ConfigReader } from './text/fields.ts';
+import { findClosestName } from './text/words.ts';
+
+/** The inputs that identify the rollout and its cluster. */
+const TARGET_INPUT_NAMES: readonly string[] = [
+  'command',
+  'deployment',
+  'namespace',
+  'kubeconfig',
+  'context',
+] satisfies InputName[];
+
+const STATUS_PAGE_INPUT_NAMES: readonly string[] = [
+  'page',
+  'page-history',
+  'cluster-name',
+  'clusters',
+] satisfies InputName[];
+
+interface ConfigSources {
+  /** The names of the inputs that are set in the workflow. */
+  readonly inputs: readonly string[];
+  /** The path of the config file, or null if there is none. */
+  readonly file: string | null;
+}
+
+/** The rollouts that a command may act on. */
+type CommandScope = 'one-rollout' | 'one-namespace' | 'all-namespaces';
+
+/**
+ * Selects the errors that must stop the command. For an urgent command such as `abort`, these are only the errors that
+ * could change its target or its status page.
+ */
+export const selectBlockingIssues = (
+  issues: readonly ConfigFinding[],
+  command: ControlSpec['command'],
+  reader: ConfigReader,
+  sources: ConfigSources,
+): readonly ConfigFinding[] => {
+  if (!isUrgentCommand(command)) return issues;
+  const scope = getCommandScope(reader, command);
+  return issues.filter(
+    ({ at }) =>
+      (command === 'status' && affectsStatusPage(at, sources.inputs)) || affectsCommandTarget(at, sources, scope),
+  );
+};
+
+/** `sweep` in one namespace is as strict as a command on one rollout, because unlike `status` it changes the cluster. */
+const getCommandScope = (reader: ConfigReader, command: ControlSpec['command']): CommandScope => {
+  if (targetsAllNamespaces(reader, command)) return 'all-namespaces';
+  return command === 'status' ? 'one-namespace' : 'one-rollout';
+};
+
+/**
+ * Returns true if a configuration error could make an urgent command, such as `abort`, target the wrong rollout. A
+ * misspelt name is treated as its closest match, and config file keys that an input overrides are ignored.
+ */
+const affectsCommandTarget = (at: Position, configSources: ConfigSources, scope: CommandScope): boolean => {
+  const isInputSet = (name: string): boolean => configSources.inputs.includes(name);
+  const isInFile = at.file === configSources.file || at.file === 'config';
+  if (affectsEnvironmentSelection(at, isInFile)) return scope === 'one-rollout' && !isInputSet('deployment');
+  if (!isInFile && findInputDefinition(at.file) !== null) return TARGET_INPUT_NAMES.includes(at.file);
+  const intendedName = isInFile ? guessTopLevelKey(at.path) : findClosestName(at.file, INPUT_NAMES);
+  // An unreadable config file may have named the Deployment. That only matters to a command on one rollout, because
+  // listing extra rollouts is harmless.
+  const affectsWholeFile = isInFile ? at.path === '' : intendedName === 'config';
+  if (affectsWholeFile) return scope === 'one-rollout' && !isInputSet('deployment');
+  if (intendedName === null || !TARGET_INPUT_NAMES.includes(intendedName) || isInputSet(intendedName)) return false;
+  return !(isInFile && scope === 'all-namespaces' && intendedName === 'deployment');
+};
+
+/** Maps a key path such as `metrics[1].max` to its input, `metrics`. An unknown key maps to the closest input name. */
+const guessTopLevelKey = (path: string): string | null => {
+  const topLevelKey = path.split(/[.[]/)[0] ?? '';
+  return findInputDefinition(topLevelKey) === null ? findClosestName(path, INPUT_NAMES) : topLevelKey;
+};
+
+/**
+ * Returns true for an error about `environment`. The intended environment may name a different Deployment than the top
+ * level of the config file.
+ */
+const affectsEnvironmentSelection = ({ file, path }: Position, isInFile: boolean): boolean => {
+  const name = isInFile ? (path.split('.')[0] ?? '') : file;
+  return (
+    /^envs?$/.test(name) || (findInputDefinition(name)?.name ?? findClosestName(name, INPUT_NAMES)) === 'environment'
+  );
+};
+
+/** Returns true for an error in the status page's inputs. If `page` is set, such an error fails `command: status`. */
+const affectsStatusPage = ({ file }: Position, inputs: ConfigSources['inputs']): boolean =>
+  inputs.includes('page') && STATUS_PAGE_INPUT_NAMES.includes(file);

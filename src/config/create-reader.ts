@@ -1,0 +1,160 @@
+// Merges the inputs and the config file into one reader, which the parser of each input uses.
+
+import type { Finding } from '../findings/finding.ts';
+import { createFinding } from '../findings/finding.ts';
+import type { ConfigFinding } from '../findings/position.ts';
+import { createConfigFinding, downgradeToWarning, getInputPosition } from '../findings/position.ts';
+import type { FindConversions } from '../kube/manifests/read.ts';
+import type { ConfigFile } from './file.ts';
+import { parseConfigFile } from './file.ts';
+import { isKeyOverridden } from './fleet/environments.ts';
+import { STRINGIFIED_ARRAY_OR_OBJECT } from './hints/image.ts';
+import { findInputAliasAdvice } from './hints/input-aliases.ts';
+import { checkInputTypes } from './inputs/config-file-shape.ts';
+import type { InputName } from './inputs/inputs.ts';
+import { INPUT_NAMES, isInputName } from './inputs/inputs.ts';
+import { normaliseChoiceValue, normaliseYamlListInput, parseInputText, YAML_INPUTS } from './normalise-inputs.ts';
+import type { ConfigReader, InputValue } from './text/fields.ts';
+import type { WorkspaceFileResult } from './text/path.ts';
+import type { MapTree, Tree } from './text/tree.ts';
+import { createInputTree, parseYaml } from './text/tree.ts';
+import { quoteUserValue, suggestClosestName } from './text/words.ts';
+
+/** The user's inputs and config file as unparsed text. */
+export interface RawConfigText {
+  /** The inputs that are set, by kebab-case name. An empty string counts as unset. */
+  readonly inputs: Readonly<Record<string, string>>;
+  /** The keys in the step's `with:` that action.yml does not declare. */
+  readonly unknownInputs: readonly string[];
+  /** The config file, or null if there is none. */
+  readonly file: ConfigFile | null;
+  /** A second config file with the other default name. It is ignored, with a warning. */
+  readonly shadowedFile?: string;
+  /** The error if an expected config file could not be read. `file` is null in that case. */
+  readonly fileIssue?: ConfigFinding | null;
+  /** Reads a file that an input refers to. If this is unset, every file counts as missing. */
+  readonly readWorkspaceFile?: (path: string) => WorkspaceFileResult;
+  /**
+   * Returns true for a file outside the workspace that the job may still read, such as one in the runner's temporary
+   * folder. If this is unset, no such file is allowed.
+   */
+  readonly isJobFile?: (path: string) => boolean;
+  readonly findConversions?: FindConversions | undefined;
+  /** True if an external controller, Flagger or Argo Rollouts, runs the release. */
+  readonly hasExternalController?: boolean;
+  /** Set when validating the config file for another environment or service, whose job may set more inputs. */
+  readonly isPartial?: true;
+}
+
+/** The errors and warnings that have been reported so far, in order. */
+export interface CollectedFindings {
+  readonly issues: ConfigFinding[];
+  readonly warnings: Finding[];
+}
+
+/**
+ * Parses the inputs and config file into YAML trees, reports format errors, and returns a reader for the merged values.
+ * The reader adds its own errors and warnings to the same lists.
+ */
+export const createConfigReader = (text: RawConfigText, { issues, warnings }: CollectedFindings): ConfigReader => {
+  const file = text.file === null ? null : parseConfigFile(text.file, text.inputs);
+  const fileIssue = text.fileIssue ?? null;
+  if (fileIssue !== null) issues.push(fileIssue);
+  if (file !== null) issues.push(...file.issues);
+  const isFileUnreadable = fileIssue !== null || (file !== null && file.tree === null);
+
+  issues.push(...checkUnknownInputs(text));
+  const inputs = new Map<string, Tree | null>();
+  for (const name of listSetInputNames(text).filter(isInputName))
+    inputs.set(name, parseWorkflowInput(name, text.inputs[name] ?? '', issues));
+
+  const values = mergeInputsOverFile(inputs, file?.tree ?? null);
+  const typeErrorPaths = reportTypeErrors(values, issues);
+
+  return {
+    getInput: (name) => values.get(name) ?? null,
+    isPossiblyUnread: (name) => text.isPartial === true || isFileUnreadable || inputs.get(name) === null,
+    report: (place, message, rule = 'invalid-input') => issues.push(createConfigFinding(rule, place, message)),
+    reportIneffectiveGate: (rule, place, message) => issues.push(createConfigFinding(rule, place, message)),
+    warn: (rule, message) => warnings.push(downgradeToWarning(createFinding(rule, '', message))),
+    readWorkspaceFile: text.readWorkspaceFile ?? (() => ({ kind: 'missing' })),
+    isJobFile: text.isJobFile ?? (() => false),
+    findConversions: text.findConversions ?? (() => undefined),
+    hasExternalController: text.hasExternalController === true,
+    hasTypeError: (path) => typeErrorPaths.has(path),
+  };
+};
+
+/** Lists the names of the workflow's inputs that are not blank, including unknown names. */
+export const listSetInputNames = ({ inputs }: RawConfigText): readonly string[] =>
+  Object.keys(inputs).filter((name) => (inputs[name] ?? '').trim() !== '');
+
+/** Parses the text of one input of the workflow. Returns null if it cannot be parsed, and adds the errors to `issues`. */
+const parseWorkflowInput = (name: InputName, text: string, issues: ConfigFinding[]): Tree | null => {
+  // Rejects an input whose value is the text `Array` or `Object`, which GitHub produces for an expression without
+  // `toJSON`. `image` is exempt, because it may contain other text and has its own message for this mistake.
+  if (name !== 'image' && STRINGIFIED_ARRAY_OR_OBJECT.test(text.trim())) {
+    const message = `${quoteUserValue(text)} is how GitHub renders an array or object. Wrap the expression in \`toJSON(…)\``;
+    issues.push(createConfigFinding('invalid-type', getInputPosition(name), message));
+    return null;
+  }
+  if (!YAML_INPUTS.includes(name)) return parseInputText(name, text);
+
+  const parsedYaml = parseYaml(name, text, name);
+  issues.push(...parsedYaml.issues);
+  if (parsedYaml.tree !== null) return normaliseYamlListInput(name, parsedYaml.tree);
+  if (parsedYaml.issues.length > 0) return null;
+
+  // YAML that has only comments is read as null, so that the input's schema rejects it.
+  const blankTree = createInputTree(name, '');
+  return normaliseYamlListInput(name, { ...blankTree, value: null, place: { ...blankTree.place, path: name } });
+};
+
+/**
+ * Validates the values that were parsed as YAML against their schemas, and adds the errors to `issues`. Returns the key
+ * paths that have a type error.
+ */
+const reportTypeErrors = (values: ReadonlyMap<string, InputValue>, issues: ConfigFinding[]): ReadonlySet<string> => {
+  const paths = new Set<string>();
+  for (const [name, { tree, source }] of values) {
+    if (source === 'input' && !YAML_INPUTS.includes(name)) continue;
+    const typeIssues = checkInputTypes(name, tree);
+    issues.push(...typeIssues.filter((issue) => !issues.some((other) => isSamePosition(issue, other))));
+    for (const issue of typeIssues) paths.add(issue.at.path);
+  }
+  return paths;
+};
+
+const checkUnknownInputs = (text: RawConfigText): readonly ConfigFinding[] => {
+  const unknownNames = [...text.unknownInputs, ...listSetInputNames(text).filter((name) => !isInputName(name))];
+  return unknownNames.map((name) =>
+    createConfigFinding(
+      'unknown-input',
+      getInputPosition(name),
+      `Unknown input ${quoteUserValue(name)}${findInputAliasAdvice(name) ?? suggestClosestName(name, INPUT_NAMES)}`,
+    ),
+  );
+};
+
+const isSamePosition = (a: ConfigFinding, b: ConfigFinding): boolean => a.where === b.where && a.at.path === b.at.path;
+
+/**
+ * An input overrides the same key in the config file. A `weights` input also overrides the file's `steps`, and vice
+ * versa.
+ */
+const mergeInputsOverFile = (
+  inputs: ReadonlyMap<string, Tree | null>,
+  file: MapTree | null,
+): ReadonlyMap<string, InputValue> => {
+  const values = new Map<string, InputValue>();
+  for (const entry of file?.entries ?? []) {
+    const isOverridden = isKeyOverridden(entry.key, [...inputs.keys()]);
+    if (!isOverridden)
+      values.set(entry.key, {
+        tree: normaliseYamlListInput(entry.key, normaliseChoiceValue(entry.key, entry.value)),
+        source: 'file',
+      });
+  }
+  for (const [name, tree] of inputs) if (tree !== null) values.set(name, { tree, source: 'input' });
+  return values;
+};

@@ -1,0 +1,72 @@
+// Reads `allow`, `copy` and `promote-at`.
+
+import type { ClusterOptionsSpec, CopiedKind } from '../../model/spec.ts';
+import { COPIED_KINDS } from '../../model/spec.ts';
+import type { InputName } from '../inputs/inputs.ts';
+import { getInputDefinition } from '../inputs/inputs.ts';
+import type { ConfigReader } from '../text/fields.ts';
+import { getValidInput, readInputAsOneOf } from '../text/fields.ts';
+import type { TextPart } from '../text/tree.ts';
+import { splitOnCommasAndLines } from '../text/tree.ts';
+import { quoteUserValue, suggestClosestName } from '../text/words.ts';
+
+// Matches an entry of `allow`, which is either a word such as `drift`, or a kind and object name such as
+// `NetworkPolicy/deny-all`.
+const ALLOW_ENTRY = /^[A-Za-z][A-Za-z0-9-]*(?:\/[a-z0-9](?:[-a-z0-9.:]*[a-z0-9])?)?$/;
+
+/** The short names of policy kinds, as listed by `kubectl api-resources`. */
+const KIND_SHORT_NAMES: Readonly<Record<string, string>> = {
+  netpol: 'networkpolicy',
+  pdb: 'poddisruptionbudget',
+  smon: 'servicemonitor',
+  pmon: 'podmonitor',
+  dr: 'destinationrule',
+};
+
+export const readClusterOptions = (reader: ConfigReader): ClusterOptionsSpec => ({
+  allow: readListInput(reader, 'allow', (part) => readAllowEntry(reader, part)),
+  copy: readListInput(reader, 'copy', (part) => parseCopiedKind(reader, part)),
+  promoteAt: readPromoteAt(reader),
+});
+
+const readAllowEntry = (reader: ConfigReader, part: TextPart): string | null => {
+  // An `allow` entry may also be pasted in the form that error messages use: `NetworkPolicy "deny-all"`.
+  const text = part.text.replace(/^([A-Za-z]+)\s+"?([^"\s]+)"?$/, '$1/$2');
+  if (ALLOW_ENTRY.test(text)) return text;
+  reader.report(
+    part.place,
+    `Invalid \`allow\` entry ${quoteUserValue(part.text)}. Use the value shown in the pre-flight error, such as \`NetworkPolicy/deny-all\` or \`drift\``,
+  );
+  return null;
+};
+
+const readPromoteAt = (reader: ConfigReader): ClusterOptionsSpec['promoteAt'] => {
+  const choice =
+    readInputAsOneOf(reader, 'promote-at', ['100', 'last-step']) ?? getInputDefinition('promote-at').defaultValue;
+  return choice === '100' ? 'all-traffic' : 'last-step';
+};
+
+const parseCopiedKind = (reader: ConfigReader, { text, place }: TextPart): CopiedKind | null => {
+  const lowerCaseText = text.toLowerCase();
+  const singularName = KIND_SHORT_NAMES[lowerCaseText] ?? lowerCaseText.replace(/ies$/, 'y').replace(/([a-z])s$/, '$1');
+  const kind = COPIED_KINDS.find(
+    (candidate) => candidate.toLowerCase() === singularName || candidate.toLowerCase() === lowerCaseText,
+  );
+  if (kind === undefined)
+    reader.report(
+      place,
+      `Objects of kind ${quoteUserValue(text)} cannot be copied${suggestClosestName(text, COPIED_KINDS)}`,
+    );
+  return kind ?? null;
+};
+
+/** Parses each item of a list input, in order. Duplicates and invalid items are dropped. */
+const readListInput = <Value>(
+  reader: ConfigReader,
+  name: InputName,
+  parseItem: (part: TextPart) => Value | null,
+): readonly Value[] => {
+  const tree = getValidInput(reader, name);
+  const parts = tree === null ? [] : splitOnCommasAndLines(tree);
+  return [...new Set(parts.flatMap((part) => parseItem(part) ?? []))];
+};

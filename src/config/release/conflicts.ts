@@ -1,0 +1,153 @@
+// The rules between the inputs of a release. Each input has already been parsed on its own.
+
+import type { SourcesSpec } from '../../model/providers-spec.ts';
+import type { ConfiguredMetric } from '../../model/spec.ts';
+import { ALL_TRAFFIC } from '../../util/units.ts';
+import { warnOfInfrequentMeasurements, warnOfUnreachableFailureLimit } from '../metrics/metrics.ts';
+import { hasPerVersionPlaceholder } from '../metrics/syntax.ts';
+import type { ParsedInputs } from '../parsed-inputs.ts';
+import { rejectMetricsWithoutSource, warnOfUnusedScraping } from '../providers/metric-coverage.ts';
+import type { ConfigReader } from '../text/fields.ts';
+import { isInputCertainlyUnset, locateInput, readNonDeploymentKind, rejectInputIfSet } from '../text/fields.ts';
+import { withDefaultRule } from '../text/tree.ts';
+import { formatBacktickList, quoteUserValue } from '../text/words.ts';
+import { rejectInputsUnsupportedByWholeRelease, rejectPruneWithoutApply } from './application.ts';
+import { NO_METRICS_WARNING } from './external-controller.ts';
+import { rejectUntilWeightWithoutStep, warnOfApprovalExceedingTimeout } from './policy.ts';
+import { formatWeightInput, rejectStepsExceedingTimeout } from './steps.ts';
+
+interface ReleaseInputs extends ParsedInputs {
+  /** The name of the stable Deployment, or null if it is missing or invalid. */
+  readonly deployment: string | null;
+  readonly sources: SourcesSpec;
+}
+
+/** Rejects inputs that conflict with each other, and warns about combinations that have no effect. */
+export const checkInputCombinations = (reader: ConfigReader, inputs: ReleaseInputs): void => {
+  const { steps, metrics, judgement, conduct, timeoutMs } = inputs;
+
+  warnOfNoMetrics(reader);
+  const hasOnlyPodsPreset = judgement.pods !== undefined && metrics?.length === 0;
+  if (!hasOnlyPodsPreset) {
+    warnOfUnusedScraping(reader, metrics);
+    rejectMetricsWithoutSource(withDefaultRule('metrics-provider-missing', reader), metrics);
+  }
+  rejectRequireEvidenceWithoutComparison(reader, inputs);
+  warnOfDryRunMode(reader, inputs);
+  rejectSelfComparingMetrics(reader, inputs);
+
+  // Flagger and Argo Rollouts have their own steps, so these rules do not apply to their releases.
+  if (steps !== null && reader.hasExternalController !== true) {
+    const intervals = steps.map((step) => step.intervalMs);
+    rejectStepsExceedingTimeout(steps, timeoutMs, reader);
+    rejectHoldWithoutRouter(reader, inputs);
+    warnOfInfrequentMeasurements(metrics ?? [], Math.min(...intervals), reader.warn);
+    warnOfUnreachableFailureLimit(metrics ?? [], Math.max(...intervals), reader.warn);
+    warnOfApprovalExceedingTimeout(steps, conduct.approval.timeoutMs, timeoutMs, reader.warn);
+    rejectUntilWeightWithoutStep(reader, conduct.until, steps);
+  }
+
+  rejectStableAsCanaryDeployment(reader, inputs);
+  rejectCanaryDeploymentWithManifest(reader, inputs);
+  rejectPruneWithoutApply(reader);
+  rejectInputsUnsupportedByWholeRelease(reader, conduct.until);
+  rejectAllTrafficWithPromoteAtLastStep(reader, inputs);
+};
+
+const warnOfNoMetrics = (reader: ConfigReader): void => {
+  if (isInputCertainlyUnset(reader, 'metrics') && reader.getInput('load') === null)
+    reader.warn('metrics-not-configured', NO_METRICS_WARNING.message);
+};
+
+/** `require-evidence` needs a metric that is compared with stable and can trigger a rollback. */
+const rejectRequireEvidenceWithoutComparison = (reader: ConfigReader, { metrics, judgement }: ReleaseInputs): void => {
+  if (judgement.requireEvidence === null || metrics === null) return;
+  if (reader.getInput('metrics') === null && reader.isPossiblyUnread('metrics')) return;
+  const comparedMetrics = metrics.filter(({ kind }) => kind !== 'measured');
+  if (comparedMetrics.some(({ dryRun }) => !dryRun)) return;
+  const reason = comparedMetrics.length === 0 ? 'none is configured' : 'all of them have `dry-run: true`';
+  rejectInputIfSet(
+    reader,
+    'require-evidence',
+    `\`require-evidence\` needs a metric with \`requests\` and \`failures\`, \`histogram\` or \`preset\`, but ${reason}`,
+  );
+};
+
+const warnOfDryRunMode = (reader: ConfigReader, { metrics, judgement }: ReleaseInputs): void => {
+  if (judgement.mode === 'dry-run' && metrics !== null && metrics.length > 0)
+    reader.warn('analysis-dry-run', 'With `mode: dry-run`, metrics are reported but cannot trigger a rollback');
+};
+
+/**
+ * Rejects the metrics if every deciding one reads the same counters for canary and stable, because any version would
+ * then pass. A `ceiling` does not help, because it only applies while stable is below it.
+ */
+const rejectSelfComparingMetrics = (reader: ConfigReader, { metrics, sources, judgement }: ReleaseInputs): void => {
+  // Such metrics are accepted with `scrape`, because direct scraping separates canary from stable anyway.
+  if (metrics === null || sources.scrape !== null || judgement.mode === 'dry-run') return;
+  const decidingMetrics = metrics.filter(({ dryRun }) => !dryRun);
+  const [firstMetric] = decidingMetrics;
+  if (firstMetric === undefined || !decidingMetrics.every(readsSameCountersForBothVersions)) return;
+  reader.reportIneffectiveGate(
+    'metric-compares-with-itself',
+    locateInput(reader, 'metrics'),
+    `No metric can detect a bad version. Metric ${quoteUserValue(firstMetric.name)} reads the same data for canary and stable. Select by \`{{pods}}\`, or use \`preset: auto\``,
+  );
+};
+
+const readsSameCountersForBothVersions = (metric: ConfiguredMetric): boolean => {
+  if (metric.store != null || metric.endpoint != null) return false;
+  if (metric.kind === 'counted') return ![metric.requests, metric.failures].some(hasPerVersionPlaceholder);
+  return metric.kind === 'latency' && !hasPerVersionPlaceholder(metric.histogram);
+};
+
+const rejectHoldWithoutRouter = (reader: ConfigReader, { conduct, splitBy }: ReleaseInputs): void => {
+  if (conduct.onFailure !== 'hold') return;
+  if (splitBy === 'replicas' || readNonDeploymentKind(reader)?.workload !== undefined)
+    reader.report(
+      locateInput(reader, 'on-failure'),
+      '`on-failure: hold` needs a Deployment behind a route that can send its pods no traffic. Remove `on-failure`',
+    );
+};
+
+const rejectStableAsCanaryDeployment = (
+  reader: ConfigReader,
+  { deployment, canaryDeployment }: ReleaseInputs,
+): void => {
+  if (canaryDeployment !== null && canaryDeployment === deployment)
+    reader.report(
+      locateInput(reader, 'canary-deployment'),
+      '`canary-deployment` is the same as `deployment`. Name a different Deployment',
+    );
+};
+
+const rejectCanaryDeploymentWithManifest = (reader: ConfigReader, { canaryDeployment }: ReleaseInputs): void => {
+  if (canaryDeployment !== null && reader.getInput('manifest') !== null)
+    reader.report(
+      locateInput(reader, 'canary-deployment'),
+      '`canary-deployment` cannot be combined with `manifest`, which would replace its pod template. Use `image`, or remove `canary-deployment`',
+    );
+};
+
+/**
+ * With `promote-at: last-step`, stable serves traffic throughout. Rejects `until: promotion` and a weight of 100, which
+ * both need all traffic on the canary.
+ */
+const rejectAllTrafficWithPromoteAtLastStep = (
+  reader: ConfigReader,
+  { steps, splitBy, conduct, surroundings }: ReleaseInputs,
+): void => {
+  // With `route: replicas`, stable is always updated in place, so `promote-at: last-step` adds no conflicts.
+  if (surroundings.promoteAt !== 'last-step' || steps === null || splitBy === 'replicas') return;
+  const weights = steps.map(({ weight }) => weight);
+  if (conduct.until?.kind === 'promotion')
+    reader.report(
+      locateInput(reader, 'until'),
+      `\`until: promotion\` pauses with all traffic on the canary, which never happens with \`promote-at: last-step\`. Use one of the weights ${formatBacktickList(weights.map(formatWeightInput))}, or remove \`promote-at\``,
+    );
+  if (weights.at(-1) === ALL_TRAFFIC)
+    reader.report(
+      locateInput(reader, 'promote-at'),
+      '`promote-at: last-step` updates stable while it serves traffic, but the last weight is 100%. End below 100, or remove `promote-at`',
+    );
+};
