@@ -95,36 +95,40 @@ const isRunOrPlanCommand = (inputs: InputTexts): boolean =>
  * the service's environment.
  */
 const mergeConfigLayers = (tree: MapTree, text: string, inputs: InputTexts): ConfigFileResult => {
-  const environment = getRequestedEnvironment(inputs);
-  const { all, chosen, issues } = readEnvironmentOverrides(tree, environment);
+  const topLevel = tree.entries.filter(({ key }) => key !== ENVIRONMENTS_KEY && key !== SERVICES_KEY);
+
+  const environmentName = getRequestedEnvironment(inputs);
+  const environments = readEnvironmentOverrides(tree, environmentName);
+  const environmentLayer = environments.chosen ?? [];
+  let entries = applyOverrides(topLevel, environmentLayer, text);
+
   const services = readServicesSection(
     tree,
-    all.map(({ name }) => name),
+    environments.all.map(({ name }) => name),
   );
-  const base = tree.entries.filter(({ key }) => key !== ENVIRONMENTS_KEY && key !== SERVICES_KEY);
-  const defaults = applyOverrides(base, chosen ?? [], text);
-  const deployment = getRequestedDeployment(inputs, defaults);
-  const service = services.all.find(({ name }) => isSameDeploymentName(name, deployment));
-  const serviceLayers = [
-    service,
-    service?.environments.find(({ name }) => isSameEnvironmentName(name, environment)),
-  ].map((layer) => layer?.entries ?? []);
-  const allowlist = parseAllowedConfigKeys(inputs['config-keys']);
-  const writtenEntries = [...base, ...(chosen ?? []), ...serviceLayers.flat()];
+  const deployment = getRequestedDeployment(inputs, entries);
   const selectionIssues = checkServiceSelection(services, deployment, isRunOrPlanCommand(inputs));
-  const entries = serviceLayers.reduce((lowerLayers, layer) => applyOverrides(lowerLayers, layer, text), defaults);
-  const isSelectionInvalid = chosen === null || (deployment === '' && selectionIssues.length > 0);
+  const service = services.all.find(({ name }) => isSameDeploymentName(name, deployment));
+  const serviceLayer = service?.entries ?? [];
+  const serviceEnvironmentLayer =
+    service?.environments.find(({ name }) => isSameEnvironmentName(name, environmentName))?.entries ?? [];
+  entries = applyOverrides(entries, serviceLayer, text);
+  entries = applyOverrides(entries, serviceEnvironmentLayer, text);
+
+  const allowlist = parseAllowedConfigKeys(inputs['config-keys']);
+  const writtenEntries = [...topLevel, ...environmentLayer, ...serviceLayer, ...serviceEnvironmentLayer];
+  const isSelectionInvalid = environments.chosen === null || (deployment === '' && selectionIssues.length > 0);
   return {
     tree: isSelectionInvalid ? null : { ...tree, entries: entries.filter(({ key }) => allowlist.keys.includes(key)) },
     issues: [
-      issues,
-      services.issues,
-      selectionIssues,
-      allowlist.issues,
-      checkConfigKeys(writtenEntries, allowlist.keys),
-      checkCommittedCredentials(writtenEntries),
-    ].flat(),
-    environments: all,
+      ...environments.issues,
+      ...services.issues,
+      ...selectionIssues,
+      ...allowlist.issues,
+      ...checkConfigKeys(writtenEntries, allowlist.keys),
+      ...checkCommittedCredentials(writtenEntries),
+    ],
+    environments: environments.all,
     services: services.all,
     service,
   };
@@ -133,14 +137,16 @@ const mergeConfigLayers = (tree: MapTree, text: string, inputs: InputTexts): Con
 const checkConfigKeys = (
   writtenEntries: readonly YamlMapEntry[],
   allowedKeys: readonly string[],
-): readonly ConfigFinding[] =>
-  writtenEntries.flatMap((entry) => {
-    const keyError = findMisplacedSectionProblem(entry) ?? findInvalidKeyProblem(entry);
-    const message = keyError ?? findDisallowedKeyProblem(entry, allowedKeys);
-    return message === null
-      ? []
-      : [createConfigFinding(keyError === null ? 'config-key-fixed' : 'invalid-config-key', entry.place, message)];
-  });
+): readonly ConfigFinding[] => {
+  const issues: ConfigFinding[] = [];
+  for (const entry of writtenEntries) {
+    const keyProblem = findMisplacedSectionProblem(entry) ?? findInvalidKeyProblem(entry);
+    if (keyProblem !== null) issues.push(createConfigFinding('invalid-config-key', entry.place, keyProblem));
+    else if (!allowedKeys.includes(entry.key))
+      issues.push(createConfigFinding('config-key-fixed', entry.place, describeDisallowedKey(entry.key, allowedKeys)));
+  }
+  return issues;
+};
 
 const findMisplacedSectionProblem = ({ key, value }: YamlMapEntry): string | null => {
   if (key === ENVIRONMENTS_KEY)
@@ -157,10 +163,8 @@ const findMisplacedSectionProblem = ({ key, value }: YamlMapEntry): string | nul
   return `${problem}. Did you mean \`${isEnvironments ? ENVIRONMENTS_KEY : SERVICES_KEY}\`?`;
 };
 
-const findDisallowedKeyProblem = ({ key }: YamlMapEntry, allowedKeys: readonly string[]): string | null =>
-  allowedKeys.includes(key)
-    ? null
-    : `\`${key}\` cannot be set here. The workflow's \`config-keys\` allows ${formatBacktickList(allowedKeys) || 'nothing'} in this file. Remove the key`;
+const describeDisallowedKey = (key: string, allowedKeys: readonly string[]): string =>
+  `\`${key}\` cannot be set here. The workflow's \`config-keys\` allows ${formatBacktickList(allowedKeys) || 'nothing'} in this file. Remove the key`;
 
 /**
  * Detects that the config file is really a manifest, a workflow or a `with:` block, to report one error instead of one
@@ -181,13 +185,13 @@ const findWrongFileTypeProblem = ({ entries }: MapTree): string | null => {
  * Credentials in the config file are reported even if an input overrides the key, because the value is committed to the
  * repository.
  */
-const checkCommittedCredentials = (entries: readonly YamlMapEntry[]): readonly ConfigFinding[] =>
-  entries.flatMap(({ key, value }) => {
-    if (key !== 'prometheus' || value.kind !== 'scalar' || !hasUrlCredentials(value.text)) return [];
-    const message =
-      'URLs in the config file must not contain credentials. Pass the URL or `prometheus-headers` as an input, from a secret';
-    return [createConfigFinding('credentials-in-config-file', value.place, message)];
-  });
+const checkCommittedCredentials = (entries: readonly YamlMapEntry[]): readonly ConfigFinding[] => {
+  const message =
+    'URLs in the config file must not contain credentials. Pass the URL or `prometheus-headers` as an input, from a secret';
+  return entries
+    .filter(({ key, value }) => key === 'prometheus' && value.kind === 'scalar' && hasUrlCredentials(value.text))
+    .map(({ value }) => createConfigFinding('credentials-in-config-file', value.place, message));
+};
 
 const findInvalidKeyProblem = (entry: YamlMapEntry): string | null => {
   const definition = findInputDefinition(entry.key);

@@ -35,17 +35,18 @@ const extractImagesFromJson = (text: string): readonly string[] | null => {
   if (!isRecord(content)) return null;
   const topLevelImages = extractImagesFromBuildMetadata(content);
   if (topLevelImages !== null) return topLevelImages;
-  const members = Object.entries(content).map(([name, value]) => ({
-    name,
-    images: asString(value) ?? extractImagesFromBuildMetadata(value),
-  }));
-  const imageLines = members.flatMap(({ name, images }) => {
+  const members = Object.entries(content);
+  const imageLines: string[] = [];
+  for (const [name, value] of members) {
+    const image = asString(value);
+    if (image !== null) {
+      imageLines.push(`${name}=${image}`);
+      continue;
+    }
     // The name of a single bake target is not used as a container name, because it may just be `default`.
-    const isSingleTarget = members.length === 1 && typeof images !== 'string';
-    return (typeof images === 'string' ? [images] : (images ?? [])).map((image) =>
-      isSingleTarget ? image : `${name}=${image}`,
-    );
-  });
+    const prefix = members.length === 1 ? '' : `${name}=`;
+    for (const builtImage of extractImagesFromBuildMetadata(value) ?? []) imageLines.push(`${prefix}${builtImage}`);
+  }
   return imageLines.length === 0 ? null : imageLines;
 };
 
@@ -122,20 +123,24 @@ export const normaliseYamlListInput = (name: string, tree: Tree): Tree => {
   const [firstEntry, ...otherEntries] = parsedTree.kind === 'map' ? parsedTree.entries : [];
   if (firstEntry?.key === name && otherEntries.length === 0)
     return normaliseYamlListInput(name, mapTreePositions(firstEntry.value, createRepeatedKeyStripper(name)));
-  const expandShorthand = (item: Tree): readonly Tree[] =>
-    item.kind === 'scalar' ? (SHORTHAND_EXPANDERS[name]?.(item) ?? [item]) : [item];
-  const items =
-    parsedTree.kind === 'list'
-      ? parsedTree.items
-      : parsedTree.kind === 'map'
-        ? [toFirstListItem(name, parsedTree)]
-        : expandShorthand(parsedTree);
-  if (parsedTree.kind === 'scalar' && items[0] === parsedTree) return parsedTree;
+
+  const items = listYamlInputItems(name, parsedTree);
+  if (items === null) return parsedTree;
   const expandedItems = items
-    .flatMap(expandShorthand)
+    .flatMap((item): readonly Tree[] => expandScalarShorthand(name, item) ?? [item])
     .map((item) => (name === 'checks' && item.kind === 'map' ? normaliseCheckEntry(item) : item));
   return { kind: 'list', items: expandedItems.map(coerceEntryValues), place: parsedTree.place };
 };
+
+/** Returns null if the input is a scalar that is not a shorthand. Its schema then rejects it. */
+const listYamlInputItems = (name: string, tree: Tree): readonly Tree[] | null => {
+  if (tree.kind === 'list') return tree.items;
+  if (tree.kind === 'map') return [toFirstListItem(name, tree)];
+  return expandScalarShorthand(name, tree);
+};
+
+const expandScalarShorthand = (name: string, tree: Tree): readonly MapTree[] | null =>
+  tree.kind === 'scalar' ? (SHORTHAND_EXPANDERS[name]?.(tree) ?? null) : null;
 
 const createRepeatedKeyStripper =
   (name: string) =>
@@ -262,21 +267,23 @@ const CURL_OR_WGET_COMMAND = /^\s*(?:curl|wget)\s.*?(https?:\/\/[^\s"']+).*$/gm;
 const hasCurlOrWgetCommand = ({ text }: ScalarTree): boolean => text.search(CURL_OR_WGET_COMMAND) >= 0;
 
 /** Expands bare paths in `checks`, separated by whitespace or commas, to entries with a `path` key. */
-const expandCheckPathShorthand = (tree: ScalarTree): readonly MapTree[] =>
-  tree.text
+const expandCheckPathShorthand = (tree: ScalarTree): readonly MapTree[] => {
+  const words = tree.text
     .replace(CURL_OR_WGET_COMMAND, '$1')
     .split(PATH_SEPARATOR)
-    .filter((word) => word !== '')
-    .flatMap((path, index, words): readonly MapTree[] => {
-      if (GET_OR_HEAD.test(path)) return [];
-      const isHead = words[index - 1]?.toUpperCase() === 'HEAD';
-      const [, port, pathAfterPort] = (hasCurlOrWgetCommand(tree) ? null : PORT_AND_PATH.exec(path)) ?? [];
-      const entries =
-        port === undefined || pathAfterPort === undefined
-          ? [buildStringEntry('path', tree, path)]
-          : [buildStringEntry('path', tree, pathAfterPort), buildStringEntry('port', tree, port)];
-      return [{ kind: 'map', entries, place: tree.place, ...(isHead && { warning: HEAD_AS_GET_WARNING }) }];
-    });
+    .filter((word) => word !== '');
+  const checks: MapTree[] = [];
+  for (const [index, word] of words.entries()) {
+    if (GET_OR_HEAD.test(word)) continue;
+    const portAndPath = hasCurlOrWgetCommand(tree) ? null : PORT_AND_PATH.exec(word);
+    const [, port, path = word] = portAndPath ?? [];
+    const entries = [buildStringEntry('path', tree, path)];
+    if (port !== undefined) entries.push(buildStringEntry('port', tree, port));
+    const isHead = words[index - 1]?.toUpperCase() === 'HEAD';
+    checks.push({ kind: 'map', entries, place: tree.place, ...(isHead && { warning: HEAD_AS_GET_WARNING }) });
+  }
+  return checks;
+};
 
 /**
  * Expands `load` shorthands such as `/a /b` or `POST /cart`. The HTTP method is always kept, because the request may be
@@ -285,14 +292,11 @@ const expandCheckPathShorthand = (tree: ScalarTree): readonly MapTree[] =>
 const expandLoadShorthand = (tree: ScalarTree): readonly MapTree[] | null => {
   const matches = [...tree.text.matchAll(/(?:\b([A-Za-z]+)\s+(?=\/))?(\S+?),?(?=\s|$)/g)];
   if (typeof tree.value !== 'string' || matches.length === 0) return null;
-  return matches.map(([, method, path = '']) => ({
-    kind: 'map',
-    entries: [
-      buildStringEntry('path', tree, path),
-      ...(method === undefined ? [] : [buildStringEntry('method', tree, method)]),
-    ],
-    place: tree.place,
-  }));
+  return matches.map(([, method, path = '']) => {
+    const entries = [buildStringEntry('path', tree, path)];
+    if (method !== undefined) entries.push(buildStringEntry('method', tree, method));
+    return { kind: 'map', entries, place: tree.place };
+  });
 };
 
 /**
@@ -312,15 +316,18 @@ const convertHttpProbeToCheckEntries = ({ entries }: MapTree): readonly YamlMapE
 
 /** Normalises two alternative forms of a check: a container probe's `httpGet: {path, port}`, and `/healthz: 200`. */
 const normaliseCheckEntry = (check: MapTree): MapTree => {
-  const entries = check.entries.flatMap((entry): readonly YamlMapEntry[] => {
+  const entries: YamlMapEntry[] = [];
+  for (const entry of check.entries) {
     const { key, value, place } = entry;
-    if (key === 'httpGet' && value.kind === 'map') return convertHttpProbeToCheckEntries(value);
-    if (!key.startsWith('/') || value.kind !== 'scalar') return [entry];
-    return [
-      { key: 'path', place, value: { ...value, value: key, text: key, place } },
-      ...(value.value === null ? [] : [{ key: 'status', place, value }]),
-    ];
-  });
+    if (key === 'httpGet' && value.kind === 'map') {
+      entries.push(...convertHttpProbeToCheckEntries(value));
+    } else if (key.startsWith('/') && value.kind === 'scalar') {
+      entries.push({ key: 'path', place, value: { ...value, value: key, text: key, place } });
+      if (value.value !== null) entries.push({ key: 'status', place, value });
+    } else {
+      entries.push(entry);
+    }
+  }
   return { ...check, entries };
 };
 

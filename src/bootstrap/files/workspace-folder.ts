@@ -4,12 +4,16 @@ import { isAbsolute, join, posix, relative } from 'node:path';
 const SKIPPED_FOLDERS = ['.git', 'node_modules', 'vendor'];
 
 /** Lists YAML files recursively. Symlinks to folders are not followed. */
-const walkYamlFiles = (workspace: string, folder: string): readonly string[] =>
-  readdirSync(join(workspace, folder), { withFileTypes: true }).flatMap((entry) => {
+const walkYamlFiles = (workspace: string, folder: string): readonly string[] => {
+  const files: string[] = [];
+  for (const entry of readdirSync(join(workspace, folder), { withFileTypes: true })) {
     const path = posix.join(folder, entry.name);
-    if (entry.isDirectory()) return SKIPPED_FOLDERS.includes(entry.name) ? [] : walkYamlFiles(workspace, path);
-    return /\.ya?ml$/i.test(entry.name) ? [path] : [];
-  });
+    if (entry.isDirectory()) {
+      if (!SKIPPED_FOLDERS.includes(entry.name)) files.push(...walkYamlFiles(workspace, path));
+    } else if (/\.ya?ml$/i.test(entry.name)) files.push(path);
+  }
+  return files;
+};
 
 /**
  * Lists the YAML files in a workspace folder and its subfolders. Returns null if the path is not a folder inside the

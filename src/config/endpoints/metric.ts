@@ -37,17 +37,15 @@ const readTemplatedField = (
   const node = scalar(key);
   if (node === null) return '';
   const text = node.text.trim();
-  const errors = [
-    ...(text === '' || text.length > MAX_FIELD_LENGTH ? [`Expected 1 to ${MAX_FIELD_LENGTH} characters`] : []),
-    ...findPlaceholders(text).flatMap(({ name }) =>
-      allowedPlaceholders.includes(name)
-        ? []
-        : [`Unknown placeholder ${quoteUserValue(name)}${suggestClosestName(name, allowedPlaceholders)}`],
-    ),
-    ...(findUnclosedPlaceholders(text).length > 0 ? ['A `{{` has no closing `}}`'] : []),
-  ];
-  for (const message of errors.length > 0 ? errors : [findProblem(text)])
-    if (message !== null) report(node.place, message);
+  const errors: string[] = [];
+  if (text === '' || text.length > MAX_FIELD_LENGTH) errors.push(`Expected 1 to ${MAX_FIELD_LENGTH} characters`);
+  for (const { name } of findPlaceholders(text))
+    if (!allowedPlaceholders.includes(name))
+      errors.push(`Unknown placeholder ${quoteUserValue(name)}${suggestClosestName(name, allowedPlaceholders)}`);
+  if (findUnclosedPlaceholders(text).length > 0) errors.push('A `{{` has no closing `}}`');
+  const formatProblem = errors.length === 0 ? findProblem(text) : null;
+  if (formatProblem !== null) errors.push(formatProblem);
+  for (const message of errors) report(node.place, message);
   return text;
 };
 

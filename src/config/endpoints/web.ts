@@ -45,12 +45,15 @@ export const readWebSource = (reader: ConfigReader): Pick<SourcesSpec, 'web'> =>
   const isDroppedByProxy =
     parseServiceAddress(url) !== null &&
     (ca !== null || headers?.some(([name]) => API_SERVER_CONSUMED_HEADER.test(name)));
-  const errors = [
-    findMetricUrlProblem(url),
-    /[?{]/.test(url) && "`web` cannot contain query parameters or placeholders. Put them in the metric's `url`",
-    isDroppedByProxy &&
+  const errors: string[] = [];
+  const urlProblem = findMetricUrlProblem(url);
+  if (urlProblem !== null) errors.push(urlProblem);
+  if (/[?{]/.test(url))
+    errors.push("`web` cannot contain query parameters or placeholders. Put them in the metric's `url`");
+  if (isDroppedByProxy)
+    errors.push(
       'The API server proxies `service://` requests and does not forward `web-ca` or `Authorization`. Use another header, or an `https://…` URL',
-  ].filter((message) => typeof message === 'string');
+    );
   for (const message of errors) report(address.place, message);
   if (errors.length > 0 || headers === null || (caTree !== null && ca === null)) return {};
   if (sendsCredentialsUnencrypted(url, headers))

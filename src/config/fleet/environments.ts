@@ -1,4 +1,5 @@
 import { type ConfigFinding, createConfigFinding, getInputPosition } from '../../findings/position.ts';
+import type { SourcePosition } from '../text/tree.ts';
 import { findMapEntry, type MapTree, mapTreePositions, type Tree, type YamlMapEntry } from '../text/tree.ts';
 import { quoteUserValue, suggestClosestName } from '../text/words.ts';
 
@@ -39,37 +40,29 @@ export const toNamedOverrides = ({ key, value }: YamlMapEntry): EnvironmentOverr
   return { name: key, entries: relocatedTree.kind === 'map' ? relocatedTree.entries : [] };
 };
 
+const buildInvalidEnvironmentFinding = (place: SourcePosition, message: string): ConfigFinding =>
+  createConfigFinding('invalid-environment', place, message);
+
 const checkEnvironmentsShape = (tree: Tree): readonly ConfigFinding[] => {
-  if (tree.kind !== 'map' || tree.entries.length === 0)
-    return [
-      createConfigFinding(
-        'invalid-environment',
-        tree.place,
-        'Expected a map of environments by name, such as `staging: { weights: 50 }`',
-      ),
-    ];
-  if (tree.entries.length > MAX_ENVIRONMENTS)
-    return [
-      createConfigFinding(
-        'invalid-environment',
-        tree.place,
-        `Too many environments (${tree.entries.length}). The maximum is ${MAX_ENVIRONMENTS}`,
-      ),
-    ];
-  return tree.entries.flatMap(({ key, place, value }, index) => {
-    if (tree.entries.slice(0, index).some((other) => isSameEnvironmentName(other.key, key)))
-      return [
-        createConfigFinding(
-          'invalid-environment',
-          place,
-          `Environment ${quoteUserValue(key)} is defined twice, with different capitalisation. Remove one`,
-        ),
-      ];
-    const message = `Environment ${quoteUserValue(key)} must be a map of overrides, or \`{}\`. Indent the keys under its name`;
-    return value.kind === 'map' || isNullNode(value)
-      ? []
-      : [createConfigFinding('invalid-environment', place, message)];
-  });
+  if (tree.kind !== 'map' || tree.entries.length === 0) {
+    const message = 'Expected a map of environments by name, such as `staging: { weights: 50 }`';
+    return [buildInvalidEnvironmentFinding(tree.place, message)];
+  }
+  if (tree.entries.length > MAX_ENVIRONMENTS) {
+    const message = `Too many environments (${tree.entries.length}). The maximum is ${MAX_ENVIRONMENTS}`;
+    return [buildInvalidEnvironmentFinding(tree.place, message)];
+  }
+  const issues: ConfigFinding[] = [];
+  for (const [index, { key, place, value }] of tree.entries.entries()) {
+    if (tree.entries.slice(0, index).some((other) => isSameEnvironmentName(other.key, key))) {
+      const message = `Environment ${quoteUserValue(key)} is defined twice, with different capitalisation. Remove one`;
+      issues.push(buildInvalidEnvironmentFinding(place, message));
+    } else if (value.kind !== 'map' && !isNullNode(value)) {
+      const message = `Environment ${quoteUserValue(key)} must be a map of overrides, or \`{}\`. Indent the keys under its name`;
+      issues.push(buildInvalidEnvironmentFinding(place, message));
+    }
+  }
+  return issues;
 };
 
 /**
@@ -81,18 +74,17 @@ export const readEnvironmentOverrides = (file: MapTree, name: string): Environme
   if (tree === undefined) return { all: [], chosen: [], issues: [] };
   const issues = checkEnvironmentsShape(tree);
   const environments = tree.kind === 'map' ? tree.entries.slice(0, MAX_ENVIRONMENTS).map(toNamedOverrides) : [];
-  const selectedEntries =
-    name === ''
-      ? []
-      : (environments.find((environment) => isSameEnvironmentName(environment.name, name))?.entries ?? null);
-  if (selectedEntries !== null || environments.length === 0)
-    return { all: environments, chosen: selectedEntries, issues };
+  if (name === '') return { all: environments, chosen: [], issues };
+  const selected = environments.find((environment) => isSameEnvironmentName(environment.name, name));
+  if (selected !== undefined) return { all: environments, chosen: selected.entries, issues };
+  // An `environments` key without entries has already been reported.
+  if (environments.length === 0) return { all: environments, chosen: null, issues };
   const knownNames = environments.map((environment) => environment.name);
   const message = `\`${file.place.file}\` has no environment ${quoteUserValue(name)}${suggestClosestName(name, knownNames)}`;
   return {
     all: environments,
-    chosen: selectedEntries,
-    issues: [...issues, createConfigFinding('invalid-environment', getInputPosition('environment'), message)],
+    chosen: null,
+    issues: [...issues, buildInvalidEnvironmentFinding(getInputPosition('environment'), message)],
   };
 };
 

@@ -1,6 +1,8 @@
 import { createFinding, type Finding } from '../../findings/finding.ts';
 import { type ConfigFinding, downgradeToWarning } from '../../findings/position.ts';
 import { type ConfigFile, type ConfigFileResult, getRequestedEnvironment, parseConfigFile } from '../file.ts';
+import type { CommandChoice } from '../inputs/commands.ts';
+import { isControlCommand } from '../inputs/commands.ts';
 import { parseYaml, type YamlMapEntry } from '../text/tree.ts';
 import { formatBacktickList, quoteUserValue } from '../text/words.ts';
 import { ENVIRONMENTS_KEY, isKeyOverridden, isSameEnvironmentName } from './environments.ts';
@@ -48,25 +50,24 @@ const listConfigVariants = (
     currentService === undefined
       ? services
       : [currentService, ...services.filter((service) => service !== currentService)];
-  return names.flatMap((environment) =>
-    (orderedServices.length === 0 ? [undefined] : orderedServices).map((service) => {
-      const otherService = service === currentService ? undefined : service;
+  const variants: ConfigVariant[] = [];
+  for (const environment of names) {
+    for (const service of orderedServices.length === 0 ? [undefined] : orderedServices) {
+      const selectedBy: Record<string, string> = { environment };
       const layers = [...environments, ...(service?.environments ?? [])].filter(({ name }) =>
         isSameEnvironmentName(name, environment),
       );
-      return {
-        selectedBy: {
-          environment,
-          ...(service && { deployment: otherService?.name ?? (inputs['deployment'] || service.name) }),
-        },
-        overrides: [...layers, ...(otherService === undefined ? [] : [otherService])].flatMap(({ entries }) => entries),
-        label: [
-          ...(otherService === undefined ? [] : [`service ${quoteUserValue(otherService.name)}`]),
-          ...(environment === currentEnvironment ? [] : [`environment ${quoteUserValue(environment)}`]),
-        ].join(', '),
-      };
-    }),
-  );
+      const labels: string[] = [];
+      if (service !== undefined && service !== currentService) {
+        selectedBy['deployment'] = service.name;
+        layers.push(service);
+        labels.push(`service ${quoteUserValue(service.name)}`);
+      } else if (service !== undefined) selectedBy['deployment'] = inputs['deployment'] || service.name;
+      if (environment !== currentEnvironment) labels.push(`environment ${quoteUserValue(environment)}`);
+      variants.push({ selectedBy, overrides: layers.flatMap(({ entries }) => entries), label: labels.join(', ') });
+    }
+  }
+  return variants;
 };
 
 /**
@@ -96,7 +97,7 @@ const checkConfigVariant = (
  */
 export const checkOtherEnvironments = (
   { inputs, file: rawFile }: RawConfig,
-  { command, known }: { readonly command: string | null; readonly known: readonly ConfigFinding[] },
+  { command, known }: { readonly command: CommandChoice; readonly known: readonly ConfigFinding[] },
   validate: PartialConfigValidator,
 ): { readonly issues: readonly ConfigFinding[]; readonly warnings: readonly Finding[] } => {
   if (rawFile === null || ![ENVIRONMENTS_KEY, SERVICES_KEY].some((key) => rawFile.text.includes(key)))
@@ -111,19 +112,12 @@ export const checkOtherEnvironments = (
     );
     issues.push(...newIssues.map((issue) => ({ ...issue, message: `In ${variant.label}: ${issue.message}` })));
   }
-  const names = formatBacktickList(environments.map(({ name }) => name));
-  const isEnvironmentMissing =
-    currentEnvironment === '' && environments.length > 0 && ['run', 'plan', 'rollback'].includes(command ?? '');
-  const warnings = isEnvironmentMissing
-    ? [
-        createFinding(
-          'environment-not-chosen',
-          'environment',
-          `\`environment\` is not set, so the config file's overrides for ${names} do not apply`,
-        ),
-      ]
-    : [];
-  return command === 'run' || command === 'plan'
-    ? { issues, warnings }
-    : { issues: [], warnings: [...warnings, ...issues.map(downgradeToWarning)] };
+  const warnings: Finding[] = [];
+  if (currentEnvironment === '' && environments.length > 0 && !isControlCommand(command)) {
+    const names = formatBacktickList(environments.map(({ name }) => name));
+    const message = `\`environment\` is not set, so the config file's overrides for ${names} do not apply`;
+    warnings.push(createFinding('environment-not-chosen', 'environment', message));
+  }
+  if (command === 'run' || command === 'plan') return { issues, warnings };
+  return { issues: [], warnings: [...warnings, ...issues.map(downgradeToWarning)] };
 };

@@ -95,17 +95,13 @@ const readServiceOverrides = (
   const deploymentEntries = [entries, ...environments.all.map((environment) => environment.entries)]
     .flat()
     .filter(isDeploymentKey);
-  const issues = [
-    ...(error === null ? [] : [buildInvalidServiceFinding(entry.place, error)]),
-    ...deploymentEntries.map(({ place }) =>
-      buildInvalidServiceFinding(
-        { ...place, path: SERVICES_KEY },
-        `The key ${quoteUserValue(name)} names the Deployment. Remove \`deployment\``,
-      ),
-    ),
-    ...environments.issues,
-    ...checkUndeclaredEnvironments(serviceTree, declaredEnvironments),
-  ];
+  const issues: ConfigFinding[] = [];
+  if (error !== null) issues.push(buildInvalidServiceFinding(entry.place, error));
+  for (const { place } of deploymentEntries) {
+    const message = `The key ${quoteUserValue(name)} names the Deployment. Remove \`deployment\``;
+    issues.push(buildInvalidServiceFinding({ ...place, path: SERVICES_KEY }, message));
+  }
+  issues.push(...environments.issues, ...checkUndeclaredEnvironments(serviceTree, declaredEnvironments));
   const service = {
     name,
     entries: withoutDeploymentKey(entries).filter(({ key }) => key !== ENVIRONMENTS_KEY),

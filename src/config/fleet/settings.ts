@@ -38,10 +38,7 @@ export const readFleetSettings = (reader: ConfigReader, cluster: string | null):
   const clusters = readClustersInput(reader, cluster);
   const services = readServicesInput(reader, cluster);
   const page = readStatusPageSettings(reader);
-  const isRecorded =
-    readBooleanInput(reader, 'deployment-record') &&
-    requireRelatedInput(reader, 'environment', '`deployment-record` needs an environment name, such as `production`') &&
-    readTextInput(reader, 'command') !== 'plan';
+  const isRecorded = readDeploymentRecordInput(reader);
   return {
     ...(environment === null ? {} : { environment }),
     ...(clusters === null ? {} : { clusters }),
@@ -51,6 +48,18 @@ export const readFleetSettings = (reader: ConfigReader, cluster: string | null):
   };
 };
 
+/** Returns true if the release is to be recorded in GitHub. A `plan` is never recorded. */
+const readDeploymentRecordInput = (reader: ConfigReader): boolean => {
+  if (!readBooleanInput(reader, 'deployment-record')) return false;
+  const hasEnvironment = requireRelatedInput(
+    reader,
+    'environment',
+    '`deployment-record` needs an environment name, such as `production`',
+  );
+  return hasEnvironment && readTextInput(reader, 'command') !== 'plan';
+};
+
+/** Reports an input that another input needs, if it is unset. Returns true if it is set. */
 const requireRelatedInput = (reader: ConfigReader, name: InputName, reason: string): boolean => {
   if (reader.getInput(name) === null)
     reader.report(
@@ -70,17 +79,20 @@ const MAX_ENVIRONMENT_NAME_LENGTH = 128;
 const readEnvironmentName = (reader: ConfigReader): string | null => {
   const name = readTextInput(reader, 'environment');
   if (name === null) return null;
-  const isValid = name.length <= MAX_ENVIRONMENT_NAME_LENGTH && !/\p{C}/u.test(name);
-  const expectation = `Expected one name of at most ${MAX_ENVIRONMENT_NAME_LENGTH} characters`;
-  if (!isValid)
-    reader.report(locateInput(reader, 'environment'), `Invalid environment ${quoteUserValue(name)}. ${expectation}`);
-  const variableHint = isValid ? describeUnexpandedVariable(name) : null;
+  if (name.length > MAX_ENVIRONMENT_NAME_LENGTH || /\p{C}/u.test(name)) {
+    reader.report(
+      locateInput(reader, 'environment'),
+      `Invalid environment ${quoteUserValue(name)}. Expected one name of at most ${MAX_ENVIRONMENT_NAME_LENGTH} characters`,
+    );
+    return null;
+  }
+  const variableHint = describeUnexpandedVariable(name);
   if (variableHint !== null)
     reader.warn(
       'environment-name-unexpanded',
       `\`environment\` is used literally, as ${quoteUserValue(name)}. ${variableHint}`,
     );
-  return isValid ? name : null;
+  return name;
 };
 
 /** Parses names that are separated by commas, spaces or newlines, or written as a JSON or YAML list. */
@@ -107,20 +119,19 @@ const listClusterProblems = (names: readonly string[], cluster: string | null): 
   if (names.length > MAX_CLUSTERS) return [`Too many clusters (${names.length}). The maximum is ${MAX_CLUSTERS}`];
   // Cluster names are compared in lowercase, because commit status names are case-insensitive.
   const lowerCaseNames = names.map((name) => name.toLowerCase());
-  const errors = names.flatMap((name, index) => {
-    if (!isClusterName(name))
-      return [
-        `Invalid cluster name ${quoteUserValue(name)}. ${describeUnexpandedVariable(name) ?? `Use ${CLUSTER_NAME_RULE}`}`,
-      ];
-    return lowerCaseNames.indexOf(name.toLowerCase()) < index
-      ? [`Cluster ${quoteUserValue(name)} is listed twice. Each cluster belongs to one wave`]
-      : [];
-  });
-  return errors.length > 0 || cluster === null || names.includes(cluster)
-    ? errors
-    : [
-        `This job's \`cluster-name\`, ${quoteUserValue(cluster)}, is not in \`clusters\`${suggestClosestName(cluster, names)}`,
-      ];
+  const problems: string[] = [];
+  for (const [index, name] of names.entries()) {
+    if (!isClusterName(name)) {
+      const advice = describeUnexpandedVariable(name) ?? `Use ${CLUSTER_NAME_RULE}`;
+      problems.push(`Invalid cluster name ${quoteUserValue(name)}. ${advice}`);
+    } else if (lowerCaseNames.indexOf(name.toLowerCase()) < index)
+      problems.push(`Cluster ${quoteUserValue(name)} is listed twice. Each cluster belongs to one wave`);
+  }
+  if (problems.length === 0 && cluster !== null && !names.includes(cluster))
+    problems.push(
+      `This job's \`cluster-name\`, ${quoteUserValue(cluster)}, is not in \`clusters\`${suggestClosestName(cluster, names)}`,
+    );
+  return problems;
 };
 
 const readClustersInput = (reader: ConfigReader, cluster: string | null): NonNullable<RunInfo['clusters']> | null => {
@@ -146,26 +157,24 @@ const isNamespacedDeploymentName = (name: string): boolean => {
   return isDnsSubdomain(deployment) && namespaceParts.length <= 1 && namespaceParts.every(isDnsLabel);
 };
 
-const listServicesInputProblems = (reader: ConfigReader, names: readonly string[]): readonly string[] =>
-  [
-    names.length === 0 ? '`services` is empty. List Deployments such as `cart, checkout`' : null,
-    names.length > MAX_MONOREPO_SERVICES
-      ? `Too many services (${names.length}). The maximum is ${MAX_MONOREPO_SERVICES}`
-      : null,
-    ...names
-      .filter((name) => !isNamespacedDeploymentName(name))
-      .slice(0, 1)
-      .map(
-        (name) =>
-          `Invalid service ${quoteUserValue(name)}. ${describeUnexpandedVariable(name) ?? 'Use `DEPLOYMENT` or `NAMESPACE/DEPLOYMENT`'}`,
-      ),
-    reader.getInput('clusters') === null
-      ? null
-      : '`services` cannot be combined with `clusters`. Keep `services` for one comment per cluster, or `clusters` for one per service',
-    readTextInput(reader, 'commit-status') === 'false'
-      ? '`services` coordinates jobs through commit statuses. Remove `commit-status: false`'
-      : null,
-  ].filter((problem) => problem !== null);
+const listServicesInputProblems = (reader: ConfigReader, names: readonly string[]): readonly string[] => {
+  const problems: string[] = [];
+  if (names.length === 0) problems.push('`services` is empty. List Deployments such as `cart, checkout`');
+  if (names.length > MAX_MONOREPO_SERVICES)
+    problems.push(`Too many services (${names.length}). The maximum is ${MAX_MONOREPO_SERVICES}`);
+  const invalidName = names.find((name) => !isNamespacedDeploymentName(name));
+  if (invalidName !== undefined) {
+    const advice = describeUnexpandedVariable(invalidName) ?? 'Use `DEPLOYMENT` or `NAMESPACE/DEPLOYMENT`';
+    problems.push(`Invalid service ${quoteUserValue(invalidName)}. ${advice}`);
+  }
+  if (reader.getInput('clusters') !== null)
+    problems.push(
+      '`services` cannot be combined with `clusters`. Keep `services` for one comment per cluster, or `clusters` for one per service',
+    );
+  if (readTextInput(reader, 'commit-status') === 'false')
+    problems.push('`services` coordinates jobs through commit statuses. Remove `commit-status: false`');
+  return problems;
+};
 
 /** Returns the entries of the `services` input as `namespace/deployment`, or null if the input is unset or invalid. */
 const readServicesInput = (reader: ConfigReader, cluster: string | null): readonly string[] | null => {
@@ -205,15 +214,13 @@ const readStatusPageSettings = (reader: ConfigReader): PageSettings | null => {
     ? `${quoteUserValue(folder)} does not look like a folder`
     : findPathVariableProblem(folder);
   if (hint !== null) reader.warn('page-folder-suspect', `\`page\` is used as a folder name, such as \`site\`. ${hint}`);
-  const problems = [
-    readTextInput(reader, 'command') === 'status'
-      ? null
-      : '`page` requires `command: status`. Move it to a separate step',
-    findWorkspacePathProblem(folder, 'the status page folder'),
-    reader.getInput('cluster-name') === null
-      ? 'The status page needs a name for this cluster. Add `cluster-name`'
-      : null,
-  ].filter((problem) => problem !== null);
+  const problems: string[] = [];
+  if (readTextInput(reader, 'command') !== 'status')
+    problems.push('`page` requires `command: status`. Move it to a separate step');
+  const pathProblem = findWorkspacePathProblem(folder, 'the status page folder');
+  if (pathProblem !== null) problems.push(pathProblem);
+  if (reader.getInput('cluster-name') === null)
+    problems.push('The status page needs a name for this cluster. Add `cluster-name`');
   for (const problem of problems) reader.report(locateInput(reader, 'page'), problem);
   return problems.length === 0 ? { folder, history } : null;
 };
@@ -222,10 +229,15 @@ const readPageHistoryInput = (reader: ConfigReader): PageSettings['history'] => 
   const tree = getScalarInput(reader, 'page-history');
   if (tree === null) return null;
   if (/^(?:off|false|none)$/i.test(tree.text.trim())) return [];
-  return [...new Set(parseNameList(tree))].flatMap((name) => {
+  const sources: HistorySource[] = [];
+  for (const name of new Set(parseNameList(tree))) {
     const [, owner, repo, branch = null] = /^([\w-]+)\/(\.?[\w-][\w.-]*)(?:@(\S+))?$/.exec(name) ?? [];
-    if (owner !== undefined && repo !== undefined) return [{ owner, repo, branch }];
-    reader.report(tree.place, `Invalid repository ${quoteUserValue(name)}. Use \`acme/cart\` or \`acme/cart@BRANCH\``);
-    return [];
-  });
+    if (owner !== undefined && repo !== undefined) sources.push({ owner, repo, branch });
+    else
+      reader.report(
+        tree.place,
+        `Invalid repository ${quoteUserValue(name)}. Use \`acme/cart\` or \`acme/cart@BRANCH\``,
+      );
+  }
+  return sources;
 };

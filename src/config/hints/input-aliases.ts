@@ -61,9 +61,8 @@ const ADVICE_BY_KEYWORD: typeof ADVICE_BY_ALIAS = [
 export const findInputAliasAdvice = (name: string): string | null => {
   const normalisedName = name.toLowerCase().replaceAll(/[-_]/g, '');
   const isTypo = findClosestName(name, INPUT_NAMES) !== null;
-  const match = [...ADVICE_BY_ALIAS, ...(isTypo ? [] : ADVICE_BY_KEYWORD)].find(([names]) =>
-    names.test(normalisedName),
-  );
+  const candidates = isTypo ? ADVICE_BY_ALIAS : [...ADVICE_BY_ALIAS, ...ADVICE_BY_KEYWORD];
+  const match = candidates.find(([names]) => names.test(normalisedName));
   return match === undefined ? null : `. ${match[1]}`;
 };
 

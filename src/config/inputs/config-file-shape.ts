@@ -241,14 +241,16 @@ const METRIC_SCHEMA = z
     dependencies: { requests: ['failures'], failures: ['requests'], 'burn-rate': ['slo'] },
   });
 
-const METRICS_SCHEMA = z
-  .array(METRIC_SCHEMA, {
-    error: ({ input }: RawSchemaIssue) =>
-      input === null || input === ''
-        ? NO_METRICS_MESSAGE
-        : `Expected a list of metrics, got ${describeActualValue(input)}${typeof input === 'string' && input.startsWith('- ') ? '. Remove the `|` after `metrics:`' : '. Use entries such as `- preset: auto` or `- { name: errors, query: …, max: 0.01 }`'}`,
-  })
-  .min(1, { error: NO_METRICS_MESSAGE });
+const formatMetricsTypeError = ({ input }: RawSchemaIssue): string => {
+  if (input === null || input === '') return NO_METRICS_MESSAGE;
+  const isBlockScalar = typeof input === 'string' && input.startsWith('- ');
+  const advice = isBlockScalar
+    ? 'Remove the `|` after `metrics:`'
+    : 'Use entries such as `- preset: auto` or `- { name: errors, query: …, max: 0.01 }`';
+  return `Expected a list of metrics, got ${describeActualValue(input)}. ${advice}`;
+};
+
+const METRICS_SCHEMA = z.array(METRIC_SCHEMA, { error: formatMetricsTypeError }).min(1, { error: NO_METRICS_MESSAGE });
 
 const STEPS_SCHEMA = z
   .array(

@@ -24,13 +24,15 @@ const findChildNode = (tree: Tree | null, key: string): Tree | null =>
  */
 export const listStepInputKeys = ({ workflow, job, action }: ActionStepContext): readonly string[] => {
   const steps = findChildNode(findChildNode(findChildNode(parseYaml('', workflow, '').tree, 'jobs'), job), 'steps');
-  return (steps?.kind === 'list' ? steps.items : []).flatMap((step) => {
+  if (steps?.kind !== 'list') return [];
+  const keys: string[] = [];
+  for (const step of steps.items) {
     const [uses, withBlock] = [findChildNode(step, 'uses'), findChildNode(step, 'with')];
     const usesThisAction = uses?.kind === 'scalar' && uses.text.toLowerCase().startsWith(`${action.toLowerCase()}@`);
-    return usesThisAction && withBlock?.kind === 'map'
-      ? withBlock.entries.map(({ key }) => key.replaceAll(' ', '_').toLowerCase())
-      : [];
-  });
+    if (!usesThisAction || withBlock?.kind !== 'map') continue;
+    keys.push(...withBlock.entries.map(({ key }) => key.replaceAll(' ', '_').toLowerCase()));
+  }
+  return keys;
 };
 
 /**

@@ -131,9 +131,11 @@ const suggestThresholdFromComparison = (query: string): string => {
 
 const readMeasurementInterval = ({ scalar, report }: MetricFields): number => {
   const tree = scalar('every');
-  const every = tree === null ? null : parseDuration(tree.text, MIN_EVERY_MS);
-  if (tree !== null && every?.ok === false) report(tree.place, every.problem);
-  return every?.ok === true ? every.value : DEFAULT_EVERY_MS;
+  if (tree === null) return DEFAULT_EVERY_MS;
+  const every = parseDuration(tree.text, MIN_EVERY_MS);
+  if (every.ok) return every.value;
+  report(tree.place, every.problem);
+  return DEFAULT_EVERY_MS;
 };
 
 /** Reads `max-increase` as a ratio, so `20%` becomes 0.2. */
@@ -328,21 +330,18 @@ const readMetric = (tree: MapTree, context: MetricListContext, reporter: ConfigR
   const kind = readMetricKind(copyExternalKeyToQuery(tree), report);
   const endpoint = readMetricEndpoint(fields);
   const name = readMetricName(fields, context.names);
-  const metric =
-    kind === null
-      ? null
-      : buildMetricSpec(
-          kind,
-          { name: name ?? '', ...readCommonMetricFields(fields, reporter) },
-          { ...fields, store: context.store?.kind },
-        );
-  if (metric?.kind === 'preset') reportUnknownPreset(fields, context.presets);
+  if (kind === null) return null;
+
+  const commonFields = { name: name ?? '', ...readCommonMetricFields(fields, reporter) };
+  const metric = buildMetricSpec(kind, commonFields, { ...fields, store: context.store?.kind });
+  if (metric.kind === 'preset') reportUnknownPreset(fields, context.presets);
   if (isPodsPreset(metric)) reportInvalidPodsPresetKeys(fields);
-  if (!isValid || name === null || metric === null) return null;
+  if (!isValid || name === null) return null;
+
   const isPromql = endpoint === null && context.store === null;
   const warn: ReportWarning = (rule, text) => reporter.warn(rule, `Metric ${quoteUserValue(name)}: ${text}`);
-  for (const text of isPromql ? listQueryRewriteWarnings(fields) : []) warn('query-normalised', text);
-  for (const warning of metric.kind === 'preset' ? [] : listUnitWarnings(fields)) warn(...warning);
+  if (isPromql) for (const text of listQueryRewriteWarnings(fields)) warn('query-normalised', text);
+  if (metric.kind !== 'preset') for (const warning of listUnitWarnings(fields)) warn(...warning);
   if (endpoint !== null) return attachMetricEndpoint(metric, endpoint, fields, reporter);
   if (context.store !== null) return toVendorMetric(metric, context.store, reporter.warn);
   return applyQuerySanityChecks(metric, fields, reporter);
@@ -518,12 +517,13 @@ const SERIES_IDENTITY_LABELS = ['__name__', 'namespace', 'pod', 'container', 'in
  * Reads `replica-labels` as a list of unique label names, which may be empty. Invalid names are reported and omitted.
  */
 const readReplicaLabels = (tree: Tree, report: ReportError): readonly string[] => {
-  const labels = splitOnCommasAndLines(tree).flatMap(({ text, place }) => {
+  const labels = new Set<string>();
+  for (const { text, place } of splitOnCommasAndLines(tree)) {
     const error = findReplicaLabelProblem(text);
-    if (error !== null) report(place, error);
-    return error === null ? [text] : [];
-  });
-  return [...new Set(labels)];
+    if (error === null) labels.add(text);
+    else report(place, error);
+  }
+  return [...labels];
 };
 
 const findReplicaLabelProblem = (label: string): string | null => {

@@ -61,13 +61,16 @@ const unwrapCounterSelector = (text: string): string => {
 const ESCAPE_SEQUENCE = /\\(?:([abfnrtv\\"'0-7xuU])|(.))/gs;
 
 /** Doubles the backslash of escapes that PromQL rejects, such as the `\d` in `code=~"5\d\d"`. */
-const fixQueryStringEscapes = (query: string): string =>
-  listSyntaxNodes(parseTreeWithPlaceholders(query).top)
-    .filter(({ name, from }) => name === 'StringLiteral' && query.charAt(from) !== '`')
-    .reduceRight(
-      (text, { from, to }) => text.slice(0, from) + doubleUnknownEscapes(text.slice(from, to)) + text.slice(to),
-      query,
-    );
+const fixQueryStringEscapes = (query: string): string => {
+  const literals = listSyntaxNodes(parseTreeWithPlaceholders(query).top).filter(
+    ({ name, from }) => name === 'StringLiteral' && query.charAt(from) !== '`',
+  );
+  let text = query;
+  // The last string is replaced first, so that the offsets of the earlier ones stay valid.
+  for (const { from, to } of literals.toReversed())
+    text = text.slice(0, from) + doubleUnknownEscapes(text.slice(from, to)) + text.slice(to);
+  return text;
+};
 
 const doubleUnknownEscapes = (literal: string): string =>
   literal.replace(ESCAPE_SEQUENCE, (sequence: string, _validEscape?: string, invalidEscape?: string) =>
@@ -118,15 +121,18 @@ const PROMQL_USE_BY_KEY: Readonly<Record<string, PromqlUse>> = {
 };
 
 /** Returns a warning for each query of a metric that had to be rewritten to be valid. */
-export const listQueryRewriteWarnings = ({ scalar }: MetricFields): readonly string[] =>
-  Object.entries(PROMQL_USE_BY_KEY).flatMap(([key, use]) => {
+export const listQueryRewriteWarnings = ({ scalar }: MetricFields): readonly string[] => {
+  const warnings: string[] = [];
+  for (const [key, use] of Object.entries(PROMQL_USE_BY_KEY)) {
     const originalQuery = scalar(key)?.text.trim() ?? '';
     const rewrittenQuery = normalisePromql(originalQuery, use).trim();
-    if (rewrittenQuery === originalQuery) return [];
+    if (rewrittenQuery === originalQuery) continue;
     const line = rewrittenQuery.replace(/[\s\p{Cc}\p{Cf}]+/gu, ' ');
     const displayText =
       line.length > MAX_SHOWN_QUERY_LENGTH || line.includes('`') ? 'shown by `command: plan`' : `\`${line}\``;
-    return [
+    warnings.push(
       `\`${key}\` is not valid as written, and was rewritten as ${displayText}. Use that form to remove this warning`,
-    ];
-  });
+    );
+  }
+  return warnings;
+};

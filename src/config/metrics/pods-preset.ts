@@ -3,8 +3,8 @@ import type { AnalysisSpec, ConfiguredMetric } from '../../model/spec.ts';
 import { quoteUserValue } from '../text/words.ts';
 import type { MetricFields } from './metric-fields.ts';
 
-export const isPodsPreset = (metric: ConfiguredMetric | null): boolean =>
-  metric?.kind === 'preset' && metric.preset === PODS_METRIC_NAME;
+export const isPodsPreset = (metric: ConfiguredMetric): boolean =>
+  metric.kind === 'preset' && metric.preset === PODS_METRIC_NAME;
 
 export const reportInvalidPodsPresetKeys = ({ tree, report }: MetricFields): void => {
   for (const { key, place } of tree.entries.filter((entry) => !['preset', 'dry-run'].includes(entry.key)))

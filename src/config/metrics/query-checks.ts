@@ -47,25 +47,29 @@ interface UnreachableThreshold {
 }
 
 /** Detects thresholds that no version could pass, or that none could fail. */
-const findUnreachableThresholds = (metric: ThresholdedQuery): readonly UnreachableThreshold[] => {
+const findUnreachableThreshold = (metric: ThresholdedQuery): UnreachableThreshold | null => {
   const expression = parsePromql(metric.query);
-  if (expression === null) return [];
+  if (expression === null) return null;
   const ratio = parseCounterRatio(expression);
-  const problem =
-    (ratio && checkRatioThresholds(metric, ratio)) ??
+  const ratioProblem = ratio === null ? null : checkRatioThresholds(metric, ratio);
+  return (
+    ratioProblem ??
     checkFilteringComparison(metric, stripSetOperatorFilters(expression)) ??
-    checkMillisecondThresholdOnSecondsQuery(metric, expression);
-  return problem === null ? [] : [problem];
+    checkMillisecondThresholdOnSecondsQuery(metric, expression)
+  );
 };
 
 const checkRatioThresholds = (metric: ThresholdedQuery, ratio: CounterRatio): UnreachableThreshold | null => {
+  const selfDivision = checkSelfDivision(metric, ratio);
+  if (selfDivision !== null) return selfDivision;
   const fullScale = getRatioFullScale(ratio);
-  if (fullScale === null) return checkSelfDivision(metric, ratio) ?? checkThresholdAgainstValueRange(metric, ratio);
+  if (fullScale === null) return checkThresholdAgainstValueRange(metric, ratio);
+  if (fullScale === 1)
+    return checkPercentThresholdOnRatioQuery(metric) ?? checkSwappedMinAndMax(metric, ratio, fullScale);
   return (
-    checkSelfDivision(metric, ratio) ??
-    (fullScale === 1 ? checkPercentThresholdOnRatioQuery(metric) : checkThresholdAgainstValueRange(metric, ratio)) ??
+    checkThresholdAgainstValueRange(metric, ratio) ??
     checkSwappedMinAndMax(metric, ratio, fullScale) ??
-    (fullScale === 1 ? null : checkRatioThresholdOnPercentQuery(metric, ratio))
+    checkRatioThresholdOnPercentQuery(metric, ratio)
   );
 };
 
@@ -74,10 +78,9 @@ const checkSelfDivision = (
   { isConstant, keptLabel }: CounterRatio,
 ): UnreachableThreshold | null => {
   if (!isConstant && keptLabel === null) return null;
-  const advice =
-    keptLabel === null
-      ? 'Filter only the numerator by status, such as `code!~"5.."`'
-      : `Remove ${quoteUserValue(keptLabel)} from both \`by (…)\` clauses${keptLabel === 'le' ? ", and divide by the histogram's `_count`" : ''}`;
+  let advice = 'Filter only the numerator by status, such as `code!~"5.."`';
+  if (keptLabel !== null) advice = `Remove ${quoteUserValue(keptLabel)} from both \`by (…)\` clauses`;
+  if (keptLabel === 'le') advice += ", and divide by the histogram's `_count`";
   const message = `The query divides a value by itself, so its result is constant. ${advice}`;
   return { key: min === null ? 'max' : 'min', message, isCertain: true };
 };
@@ -114,10 +117,13 @@ const checkRatioThresholdOnPercentQuery = (
  */
 const checkPercentThresholdOnRatioQuery = (metric: ThresholdedQuery): UnreachableThreshold | null => {
   const { min, max } = metric;
+  if (min !== null && min > 1) return buildPercentThresholdProblem('min', min);
   const hasOnlyMax = min === null && !hasRelativeThreshold(metric);
-  const limit = min !== null && min > 1 ? min : hasOnlyMax && max !== null && max >= 1 ? max : null;
-  if (limit === null) return null;
-  const key = limit === min ? 'min' : 'max';
+  if (hasOnlyMax && max !== null && max >= 1) return buildPercentThresholdProblem('max', max);
+  return null;
+};
+
+const buildPercentThresholdProblem = (key: 'min' | 'max', limit: number): UnreachableThreshold => {
   const effect = key === 'min' ? 'no version can pass' : 'no version can fail';
   const suggestion = limit < 100 ? `use \`${key}: ${roundOffFloatError(limit / 100)}\` or ` : '';
   const message = `The query returns a ratio from 0 to 1, so with \`${key}: ${limit}\` ${effect}. To fix it, ${suggestion}multiply the query by 100`;
@@ -228,14 +234,10 @@ const findQuerySemanticProblems = (query: string): readonly QuerySemanticProblem
     listExpressionSelectors(expression).flatMap((selector) =>
       selector.matchers.flatMap((matcher) => checkMatcher(matcher, selector) ?? []),
     );
-  const problems = [
-    ...checkEachMatcher(checkUnexpandedVariable),
-    ...checkEachMatcher(checkRegexUsedAsLiteral),
-    ...(parts.some((part) => isBinaryOperation(part, 'unless'))
-      ? []
-      : checkEachMatcher(checkFlaggerNameSuffix).slice(0, 1)),
-    ...parts.flatMap((part) => checkQuantileKeepsBucketLabel(part) ?? []),
-  ];
+  const problems = [...checkEachMatcher(checkUnexpandedVariable), ...checkEachMatcher(checkRegexUsedAsLiteral)];
+  if (!parts.some((part) => isBinaryOperation(part, 'unless')))
+    problems.push(...checkEachMatcher(checkFlaggerNameSuffix).slice(0, 1));
+  problems.push(...parts.flatMap((part) => checkQuantileKeepsBucketLabel(part) ?? []));
   return [...new Map(problems.map((problem) => [problem.message, problem])).values()];
 };
 
@@ -279,13 +281,20 @@ const checkUnexpandedVariable = (matcher: LabelMatcher, selector: SelectorExpres
  */
 const checkFlaggerNameSuffix = (matcher: LabelMatcher, selector: SelectorExpression): QuerySemanticProblem | null => {
   const { operator, value } = matcher;
-  const [name] = findPlaceholders(value).flatMap(({ name, from, to }) => {
-    const suffix = ['deployment', 'service'].includes(name) ? /^-(?:primary|canary)\b/.exec(value.slice(to)) : null;
-    return suffix === null ? [] : [value.slice(from, to) + suffix[0]];
-  });
-  if (name === undefined || operator.startsWith('!') || value.includes('|')) return null;
+  const name = findPlaceholderWithVersionSuffix(value);
+  if (name === null || operator.startsWith('!') || value.includes('|')) return null;
   const message = `${quoteUserValue(name)} matches neither version. The query runs once per version, and the placeholder expands to the full name. Remove the suffix, and compare with stable using \`max-increase\`, or \`requests\` and \`failures\``;
   return { rule: 'query-version-suffix', message, isCertain: false, ...buildMatcherProbeQuery(matcher, selector) };
+};
+
+/** Returns the first text such as `{{deployment}}-canary` in a label value, or null if there is none. */
+const findPlaceholderWithVersionSuffix = (value: string): string | null => {
+  for (const { name, from, to } of findPlaceholders(value)) {
+    if (name !== 'deployment' && name !== 'service') continue;
+    const suffix = /^-(?:primary|canary)\b/.exec(value.slice(to));
+    if (suffix !== null) return value.slice(from, to) + suffix[0];
+  }
+  return null;
 };
 
 /**
@@ -348,21 +357,18 @@ const findStableOnlyMatcher = (query: string, deployment: string): string | null
  * name from environment variables, which the canary shares with stable. Queries for the maximum or minimum are exempt,
  * because they still reveal a bad pod.
  */
-const findMatcherForBothVersions = (query: string, deployment: string): string | null =>
-  isFunctionCall(parsePromql(query) ?? undefined, 'max', 'min', 'topk', 'bottomk')
-    ? null
-    : (listDeploymentNameMatchers(query, deployment).find(
-        ({ label, matches }) => label === 'service_name' && matches(deployment),
-      )?.text ?? null);
+const findMatcherForBothVersions = (query: string, deployment: string): string | null => {
+  if (isFunctionCall(parsePromql(query) ?? undefined, 'max', 'min', 'topk', 'bottomk')) return null;
+  const matchers = listDeploymentNameMatchers(query, deployment);
+  return matchers.find(({ label, matches }) => label === 'service_name' && matches(deployment))?.text ?? null;
+};
 
-const listDeploymentNameMatchers = (query: string, deployment: string): readonly LabelMatcher[] =>
-  hasPerVersionPlaceholder(query)
-    ? []
-    : listExpressionSelectors(parsePromql(query))
-        .flatMap(({ matchers }) => matchers)
-        .filter(
-          ({ operator, value }) => !operator.startsWith('!') && value.includes(deployment) && !value.includes('|'),
-        );
+const listDeploymentNameMatchers = (query: string, deployment: string): readonly LabelMatcher[] => {
+  if (hasPerVersionPlaceholder(query)) return [];
+  return listExpressionSelectors(parsePromql(query))
+    .flatMap(({ matchers }) => matchers)
+    .filter(({ operator, value }) => !operator.startsWith('!') && value.includes(deployment) && !value.includes('|'));
+};
 
 /**
  * Only offsets of an hour or more are reported, because canary pods may run long enough to have data for shorter ones.
@@ -379,10 +385,9 @@ const findOffsetOlderThanPods = (query: string): string | null => {
   // The PromQL parser attaches `offset` to a whole binary expression, although it applies only to the last selector.
   const selectsByPods = (part: Expression): boolean =>
     findPlaceholders(listExpressionSelectors(part).at(-1)?.text ?? '').some(({ name }) => name === 'pods');
-  const [offsetText = null] = parts.flatMap((part) =>
-    part.kind === 'shift' && (part.ms ?? 0) >= MIN_LONG_OFFSET_MS && selectsByPods(part) ? [part.text] : [],
-  );
-  return offsetText;
+  for (const part of parts)
+    if (part.kind === 'shift' && (part.ms ?? 0) >= MIN_LONG_OFFSET_MS && selectsByPods(part)) return part.text;
+  return null;
 };
 
 /** Returns a metric's queries by their config key, such as `requests` or `query`. */
@@ -404,18 +409,15 @@ interface MetricProblem extends Omit<UnreachableThreshold, 'key'> {
   readonly key: string;
 }
 
-const findMetricProblems = (metric: ConfiguredMetric): readonly MetricProblem[] => [
-  ...Object.entries(getMetricQueries(metric)).flatMap(([key, query]) =>
-    findQuerySemanticProblems(query).map(({ probeQuery, ...problem }) => ({
-      ...problem,
-      key,
-      ...(probeQuery !== undefined && { confirmedBy: { isEmpty: probeQuery } }),
-    })),
-  ),
-  ...(metric.kind === 'measured' ? findUnreachableThresholds(metric) : []).map(
-    (problem): MetricProblem => ({ ...problem, rule: 'threshold-unreachable' }),
-  ),
-];
+const findMetricProblems = (metric: ConfiguredMetric): readonly MetricProblem[] => {
+  const problems: MetricProblem[] = [];
+  for (const [key, query] of Object.entries(getMetricQueries(metric)))
+    for (const { probeQuery, ...problem } of findQuerySemanticProblems(query))
+      problems.push({ ...problem, key, ...(probeQuery !== undefined && { confirmedBy: { isEmpty: probeQuery } }) });
+  const threshold = metric.kind === 'measured' ? findUnreachableThreshold(metric) : null;
+  if (threshold !== null) problems.push({ ...threshold, rule: 'threshold-unreachable' });
+  return problems;
+};
 
 /**
  * Reports valid PromQL that could not detect a bad version. Returns the metric with the checks that pre-flight must run
@@ -455,14 +457,12 @@ export const applyQuerySanityChecks = (
       'requests-counts-buckets',
       ` sets \`requests\` to ${quoteUserValue(requestsSelector.metric)}, which counts each request once per bucket. Use the histogram's \`_count\``,
     );
-  const checks = problems.flatMap(({ message, isCertain, confirmedBy: when }): readonly StableCheck[] =>
-    isCertain || when === undefined
-      ? []
-      : [{ when, severity: 'error', message: toCapitalisedSentence(message), advice: null }],
-  );
-  return metric.kind === 'measured' && checks.length > 0
-    ? { ...metric, stableChecks: [...(metric.stableChecks ?? []), ...checks] }
-    : metric;
+  if (metric.kind !== 'measured') return metric;
+  const checks: StableCheck[] = [];
+  for (const { message, isCertain, confirmedBy } of problems)
+    if (!isCertain && confirmedBy !== undefined)
+      checks.push({ when: confirmedBy, severity: 'error', message: toCapitalisedSentence(message), advice: null });
+  return checks.length === 0 ? metric : { ...metric, stableChecks: [...(metric.stableChecks ?? []), ...checks] };
 };
 
 const toCapitalisedSentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}.`;
@@ -485,26 +485,29 @@ export const applyVersionSelectorChecks = (
   );
   return metrics.map((metric) => {
     if (deployment === null || metric.kind !== 'measured' || metric.dryRun || metric.store !== undefined) return metric;
-    const [stableOnlyMatcher, sharedMatcher] = [
-      findStableOnlyMatcher(metric.query, deployment),
-      findMatcherForBothVersions(metric.query, deployment),
-    ];
-    const offset = metric.onNoData === 'ignore' ? null : findOffsetOlderThanPods(metric.query);
-    const selectorProblem =
-      (stableOnlyMatcher &&
-        `probably never matches the canary, because ${quoteUserValue(stableOnlyMatcher)} selects stable. Select by \`{{pods}}\``) ??
-      (sharedMatcher &&
-        `probably cannot distinguish canary from stable, because ${quoteUserValue(sharedMatcher)} matches both. Select by \`{{pods}}\``);
-    const offsetProblem =
-      offset &&
-      `has no data until the canary pods are older than ${quoteUserValue(offset)}. Compare with stable instead, using \`max-increase\`, or \`requests\` and \`failures\``;
+    const selectorProblem = findVersionSelectorProblem(metric.query, deployment);
     if (selectorProblem !== null)
       warn('query-selects-by-app-name', `Metric ${quoteUserValue(metric.name)} ${selectorProblem}`);
-    if (offsetProblem !== null)
-      warn('query-offset-before-pods', `Metric ${quoteUserValue(metric.name)} ${offsetProblem}`);
+    const offset = metric.onNoData === 'ignore' ? null : findOffsetOlderThanPods(metric.query);
+    if (offset !== null)
+      warn(
+        'query-offset-before-pods',
+        `Metric ${quoteUserValue(metric.name)} has no data until the canary pods are older than ${quoteUserValue(offset)}. Compare with stable instead, using \`max-increase\`, or \`requests\` and \`failures\``,
+      );
     if (selectorProblem === null || hasVersionAwareMetric) return metric;
     const message = `No metric selects by version, and this one ${selectorProblem}.`;
     const check: StableCheck = { when: ANY_VALUE, severity: 'error', message, advice: null };
     return { ...metric, stableChecks: [...(metric.stableChecks ?? []), check] };
   });
+};
+
+/** Explains why a query cannot see the canary on its own, in a text that follows the metric's name. */
+const findVersionSelectorProblem = (query: string, deployment: string): string | null => {
+  const stableOnlyMatcher = findStableOnlyMatcher(query, deployment);
+  if (stableOnlyMatcher !== null)
+    return `probably never matches the canary, because ${quoteUserValue(stableOnlyMatcher)} selects stable. Select by \`{{pods}}\``;
+  const sharedMatcher = findMatcherForBothVersions(query, deployment);
+  if (sharedMatcher !== null)
+    return `probably cannot distinguish canary from stable, because ${quoteUserValue(sharedMatcher)} matches both. Select by \`{{pods}}\``;
+  return null;
 };

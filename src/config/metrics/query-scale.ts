@@ -63,9 +63,9 @@ export const inferQueryScale = (query: string, dimension: UnitDimension): QueryS
     (factor) => computedFactor !== null && isSmallIntegerMultiple(computedFactor / factor),
   );
   if (nearbyFactor !== undefined || dimension !== 'ratio') return toGuessedScale(nearbyFactor ?? null);
-  return computedFactor !== null && Number.isInteger(roundOffFloatError(Math.log10(computedFactor)))
-    ? null
-    : toGuessedScale(guessRatioFactorFromDivision(expression));
+  const isPowerOfTen = computedFactor !== null && Number.isInteger(roundOffFloatError(Math.log10(computedFactor)));
+  if (isPowerOfTen) return null;
+  return toGuessedScale(guessRatioFactorFromDivision(expression));
 };
 
 const toGuessedScale = (factor: number | null): QueryScale | null =>
@@ -83,12 +83,11 @@ const isSmallIntegerMultiple = (ratio: number): boolean =>
 const guessRatioFactorFromDivision = (expression: Expression): number | null => {
   const parts = listSubexpressions(expression);
   if (!parts.some((part) => isBinaryOperation(part, '/'))) return null;
-  return parts.some(
+  const multipliesBy100 = parts.some(
     (part) =>
       isBinaryOperation(part, '*') && part.args.some((argument) => evaluateConstantExpression(argument) === 100),
-  )
-    ? 100
-    : 1;
+  );
+  return multipliesBy100 ? 100 : 1;
 };
 
 /** PromQL functions whose result does not have the unit of their argument. */
@@ -147,7 +146,8 @@ const computeUnscaledUnitFactor = (expression: Expression, dimension: UnitDimens
   if (left !== null && right !== null)
     return !isBinaryOperation(expression, '*') && roundOffFloatError(left / right) === 1 ? left : null;
   if (!isBinaryOperation(expression, '*')) return left ?? right;
-  return left === null ? right && right * leftMultiplier : left * rightMultiplier;
+  if (left !== null) return left * rightMultiplier;
+  return right && right * leftMultiplier;
 };
 
 /** Returns the product of the constants by which an expression multiplies its series, regardless of their unit. */
@@ -175,7 +175,10 @@ const guessFactorForNonPromql = (query: string, dimension: UnitDimension): numbe
     tokens.some((token, index) => Number(token) === number && [tokens[index - 1], tokens[index + 1]].includes('*'));
   const dividesBy = (number: number): boolean =>
     tokens.some((token, index) => Number(token) === number && tokens[index - 1] === '/');
-  if (dimension === 'ratio') return tokens.includes('/') ? (multipliesBy(100) ? 100 : 1) : null;
+  if (dimension === 'ratio') {
+    if (!tokens.includes('/')) return null;
+    return multipliesBy(100) ? 100 : 1;
+  }
   const names = (query.match(QUERY_TOKENS) ?? []).map((token) => token.replace(/_bucket$/, ''));
   const [factorFromName, ...otherFactors] = new Set(
     names.flatMap((name) => inferFactorFromMetricName(name, dimension) ?? []),

@@ -110,11 +110,12 @@ export const findPromqlProblems = (query: string, use: PromqlUse): readonly Prom
   if (placeholderErrors.length > 0) return placeholderErrors;
   const syntax = findPromqlSyntaxError(top, query, sampleQuery);
   if (syntax !== null) return use === 'expression' && mayBePromqlExtension(syntax, sampleQuery) ? [] : [syntax];
-  return [
+  const problems = [
     ...findMisplacedPlaceholders(top, query).filter(isInQuery),
     ...findResultTypeProblems(top, use, query),
-    ...(use === 'histogram' ? findBucketMatcherProblems(top, sampleQuery) : []),
   ];
+  if (use === 'histogram') problems.push(...findBucketMatcherProblems(top, sampleQuery));
+  return problems;
 };
 
 const isInComment = (top: SyntaxNode, offset: number): boolean => top.resolveInner(offset, 1).name === 'LineComment';
@@ -151,34 +152,24 @@ const describeUnclosedPlaceholder = (rest: string): string => {
 /** Captures the last name of a Go template field, such as `.Release.Namespace` in a Helm chart, or `.Interval`. */
 const GO_TEMPLATE_FIELD = /^\$?(?:\.\w+)*\.(\w+)$/;
 
-const findPlaceholderProblems = (query: string): readonly PromqlProblem[] => [
-  ...findUnclosedPlaceholders(query).map((offset) => ({
-    offset,
-    message: describeUnclosedPlaceholder(query.slice(offset)),
-  })),
-  ...findPlaceholders(query)
-    .filter((occurrence) => !isPlaceholder(occurrence.name))
-    .map((occurrence) => {
-      const name =
-        GO_TEMPLATE_FIELD.exec(occurrence.name)?.[1]?.toLowerCase() ?? occurrence.name.replace(ARGO_ARGUMENT, '$1');
-      if (/hash$/i.test(name))
-        return {
-          offset: occurrence.from,
-          message: `Unknown placeholder ${quoteUserValue(`{{${occurrence.name}}}`)}. Use \`pod=~"{{pods}}"\` to select each version's pods`,
-        };
-      const closestName =
-        (Object.hasOwn(FLAGGER_PLACEHOLDERS, name) ? FLAGGER_PLACEHOLDERS[name] : null) ??
-        findClosestName(name, PLACEHOLDERS);
-      const hint =
-        closestName === null
-          ? `. Valid values: ${VALID_PLACEHOLDERS_TEXT}`
-          : `. Did you mean \`{{${closestName}}}\`? Valid values: ${VALID_PLACEHOLDERS_TEXT}`;
-      return {
-        offset: occurrence.from,
-        message: `Unknown placeholder ${quoteUserValue(`{{${occurrence.name}}}`)}${hint}`,
-      };
-    }),
-];
+const findPlaceholderProblems = (query: string): readonly PromqlProblem[] => {
+  const problems: PromqlProblem[] = [];
+  for (const offset of findUnclosedPlaceholders(query))
+    problems.push({ offset, message: describeUnclosedPlaceholder(query.slice(offset)) });
+  for (const { name, from } of findPlaceholders(query))
+    if (!isPlaceholder(name)) problems.push({ offset: from, message: describeUnknownPlaceholder(name) });
+  return problems;
+};
+
+const describeUnknownPlaceholder = (writtenName: string): string => {
+  const error = `Unknown placeholder ${quoteUserValue(`{{${writtenName}}}`)}`;
+  const name = GO_TEMPLATE_FIELD.exec(writtenName)?.[1]?.toLowerCase() ?? writtenName.replace(ARGO_ARGUMENT, '$1');
+  if (/hash$/i.test(name)) return `${error}. Use \`pod=~"{{pods}}"\` to select each version's pods`;
+  const flaggerEquivalent = Object.hasOwn(FLAGGER_PLACEHOLDERS, name) ? FLAGGER_PLACEHOLDERS[name] : null;
+  const closestName = flaggerEquivalent ?? findClosestName(name, PLACEHOLDERS);
+  if (closestName === null) return `${error}. Valid values: ${VALID_PLACEHOLDERS_TEXT}`;
+  return `${error}. Did you mean \`{{${closestName}}}\`? Valid values: ${VALID_PLACEHOLDERS_TEXT}`;
+};
 
 /**
  * Matches MetricsQL syntax that PromQL lacks, including `or` between label matchers and durations in steps such as
@@ -245,24 +236,24 @@ const findPromqlSyntaxError = (top: SyntaxNode, query: string, sampleQuery: stri
  * Checks where placeholders appear. Names must be inside a quoted label value, and `{{window}}` must not be. `{{pods}}`
  * is a regular expression, so it needs `=~` or `!~`.
  */
-const findMisplacedPlaceholders = (top: SyntaxNode, query: string): readonly PromqlProblem[] =>
-  findPlaceholders(query).flatMap((occurrence) => {
-    const node = top.resolveInner(occurrence.from + 1, 0);
+const findMisplacedPlaceholders = (top: SyntaxNode, query: string): readonly PromqlProblem[] => {
+  const problems: PromqlProblem[] = [];
+  for (const { name, from: offset } of findPlaceholders(query)) {
+    const node = top.resolveInner(offset + 1, 0);
     const isQuoted = node.name === 'StringLiteral';
-    const displayName = `\`{{${occurrence.name}}}\``;
-    if (occurrence.name === 'window') {
-      return isQuoted
-        ? [{ offset: occurrence.from, message: `${displayName} is a duration. Put it in \`[…]\`, without quotes` }]
-        : [];
-    }
-    if (!isQuoted) return [{ offset: occurrence.from, message: `${displayName} must be inside a quoted label value` }];
     const operator = node.parent?.getChild('MatchOp')?.firstChild?.name;
-    const isEqualityMatcher = operator === 'EqlSingle' || operator === 'Neq';
-    if (occurrence.name !== 'pods' || !isEqualityMatcher) return [];
-    return [
-      { offset: occurrence.from, message: `${displayName} is a regular expression. Match it with \`=~\` or \`!~\`` },
-    ];
-  });
+    const displayName = `\`{{${name}}}\``;
+    if (name === 'window') {
+      if (isQuoted)
+        problems.push({ offset, message: `${displayName} is a duration. Put it in \`[…]\`, without quotes` });
+    } else if (!isQuoted) {
+      problems.push({ offset, message: `${displayName} must be inside a quoted label value` });
+    } else if (name === 'pods' && (operator === 'EqlSingle' || operator === 'Neq')) {
+      problems.push({ offset, message: `${displayName} is a regular expression. Match it with \`=~\` or \`!~\`` });
+    }
+  }
+  return problems;
+};
 
 /** Returns the query's top-level expression node, skipping any leading comment. */
 export const getRootExpressionNode = (top: SyntaxNode): SyntaxNode | null => listChildNodes(top)[0] ?? null;

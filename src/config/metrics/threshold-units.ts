@@ -20,12 +20,16 @@ interface ThresholdWithUnit extends ThresholdQuantity {
 }
 
 /** Lists a metric's thresholds that were written with a unit, such as `99%` or `500ms`. */
-const listThresholdsWithUnits = ({ tree }: MetricFields, keys: readonly string[]): readonly ThresholdWithUnit[] =>
-  keys.flatMap((key) => {
+const listThresholdsWithUnits = ({ tree }: MetricFields, keys: readonly string[]): readonly ThresholdWithUnit[] => {
+  const thresholds: ThresholdWithUnit[] = [];
+  for (const key of keys) {
     const text = getScalarText(tree, key).trim();
     const quantity = parseThresholdQuantity(text);
-    return quantity === null ? [] : [{ ...quantity, key, text, queryUnit: inferQueryUnit(tree, quantity.dimension) }];
-  });
+    if (quantity !== null)
+      thresholds.push({ ...quantity, key, text, queryUnit: inferQueryUnit(tree, quantity.dimension) });
+  }
+  return thresholds;
+};
 
 const formatUnitChoices = ({ dimension }: ThresholdQuantity): string =>
   METRIC_UNITS.filter((unit) => unit.dimension === dimension)
@@ -48,27 +52,23 @@ export const reportAmbiguousUnit = (fields: MetricFields, keys: readonly string[
  * Warns about each threshold whose conversion relies on a guessed unit, or where the query contradicts the declared
  * `unit`.
  */
-export const listUnitWarnings = (fields: MetricFields): readonly RuleWarning[] =>
-  listThresholdsWithUnits(fields, ['min', 'max', 'bound']).flatMap((threshold): readonly RuleWarning[] => {
-    const { queryUnit } = threshold;
-    if (queryUnit?.conflict != null) {
-      const { inferred, declared } = queryUnit.conflict;
-      return [
-        [
-          'threshold-unit-conflict',
-          `${describeThresholdConversion(threshold, queryUnit.unit)}. \`unit\` is ${declared.name}, but the query ${queryUnit.source === 'proved' ? 'returns' : 'appears to return'} ${inferred.description}. Correct \`unit\`, or use a plain number`,
-        ],
-      ];
+export const listUnitWarnings = (fields: MetricFields): readonly RuleWarning[] => {
+  const warnings: RuleWarning[] = [];
+  for (const threshold of listThresholdsWithUnits(fields, ['min', 'max', 'bound'])) {
+    if (threshold.queryUnit === null) continue;
+    const { unit, source, conflict } = threshold.queryUnit;
+    const conversion = describeThresholdConversion(threshold, unit);
+    if (conflict !== null) {
+      const verb = source === 'proved' ? 'returns' : 'appears to return';
+      const message = `${conversion}. \`unit\` is ${conflict.declared.name}, but the query ${verb} ${conflict.inferred.description}. Correct \`unit\`, or use a plain number`;
+      warnings.push(['threshold-unit-conflict', message]);
+    } else if (source === 'guessed') {
+      const message = `${conversion}, assuming that the query returns ${unit.description}. Set ${formatUnitChoices(threshold)}`;
+      warnings.push(['threshold-unit-guessed', message]);
     }
-    return queryUnit?.source === 'guessed'
-      ? [
-          [
-            'threshold-unit-guessed',
-            `${describeThresholdConversion(threshold, queryUnit.unit)}, assuming that the query returns ${queryUnit.unit.description}. Set ${formatUnitChoices(threshold)}`,
-          ],
-        ]
-      : [];
-  });
+  }
+  return warnings;
+};
 
 /**
  * Returns the thresholds as the user wrote them, and the ranges of stable's value that would show that their unit
@@ -76,12 +76,11 @@ export const listUnitWarnings = (fields: MetricFields): readonly RuleWarning[] =
  */
 export const buildThresholdConversions = (fields: MetricFields): Pick<MeasuredSpec, 'written' | 'stableChecks'> => {
   const thresholds = listThresholdsWithUnits(fields, ['min', 'max']);
-  return thresholds.length === 0
-    ? {}
-    : {
-        written: Object.fromEntries(thresholds.map(({ key, text }) => [key, text])),
-        stableChecks: thresholds.flatMap(buildUnitSanityChecks),
-      };
+  if (thresholds.length === 0) return {};
+  return {
+    written: Object.fromEntries(thresholds.map(({ key, text }) => [key, text])),
+    stableChecks: thresholds.flatMap(buildUnitSanityChecks),
+  };
 };
 
 /**

@@ -225,10 +225,9 @@ const hasAuthorizationHeader = ({ headers = [] }: AuthTarget): boolean =>
 export const readCloudAuth = (reader: ConfigReader, name: InputName, target: AuthTarget): AuthSpec | null => {
   const tree = getScalarInput(reader, name);
   const host = detectCloudFromHost(new URL(target.url));
-  const authSettings =
-    tree === null
-      ? resolveDefaultCloudAuth(reader, name, target, host)
-      : parseCloudAuthSettings(tree, target.cloud ?? host?.cloud ?? null, reader.report);
+  let authSettings: CloudAuthSettings | null;
+  if (tree === null) authSettings = resolveDefaultCloudAuth(reader, name, target, host);
+  else authSettings = parseCloudAuthSettings(tree, target.cloud ?? host?.cloud ?? null, reader.report);
   if (authSettings === null) return null;
   const problems = [
     ...listAuthTargetProblems(reader, authSettings, target, host),
@@ -272,27 +271,36 @@ const listAuthTargetProblems = (
       `The provider in ${input} usually requires \`${target.cloud}\` authentication, but \`${cloud}\` is configured`,
     );
   const isChosenByFile = host === null && reader.getInput(target.input)?.source !== 'input';
-  return [
-    hostCloud !== cloud &&
+  const problems: string[] = [];
+  if (hostCloud !== cloud)
+    problems.push(
       `${input} is hosted by \`${hostCloud}\`, but \`${cloud}\` authentication is configured. Use \`${hostCloud}\``,
-    isChosenByFile &&
+    );
+  if (isChosenByFile)
+    problems.push(
       `${input} is set in the config file, which a pull request can change, and is not a known \`${cloud}\` endpoint. To send credentials there, set ${input} in the workflow`,
-    !isHttpsOrLoopback(new URL(target.url)) &&
-      `Cloud credentials are never sent over \`http://\`. Use \`https://…\` in ${input}`,
-    hasAuthorizationHeader(target) &&
+    );
+  if (!isHttpsOrLoopback(new URL(target.url)))
+    problems.push(`Cloud credentials are never sent over \`http://\`. Use \`https://…\` in ${input}`);
+  if (hasAuthorizationHeader(target))
+    problems.push(
       `${input} already has credentials in its URL or \`Authorization\` header. Use only one authentication method`,
-  ].filter((message) => message !== false);
+    );
+  return problems;
 };
 
-const listAuthSettingConflicts = ({ values }: CloudAuthSettings): readonly string[] =>
-  [
-    values.has('role') &&
-      values.has('expires') &&
+const listAuthSettingConflicts = ({ values }: CloudAuthSettings): readonly string[] => {
+  const problems: string[] = [];
+  if (values.has('role') && values.has('expires'))
+    problems.push(
       '`expires` only applies to static keys, and `role` credentials are refreshed automatically. Remove `expires`',
-    values.has('service-account') &&
-      !values.has('provider') &&
+    );
+  if (values.has('service-account') && !values.has('provider'))
+    problems.push(
       '`service-account` requires `provider`. Set it, or remove both and run google-github-actions/auth in an earlier step',
-  ].filter((message) => message !== false);
+    );
+  return problems;
+};
 
 const buildAuthSpec = (input: string, { cloud, values }: CloudAuthSettings, target: AuthTarget): AuthSpec => {
   const getSetting = (name: string): string | null => values.get(name) ?? null;

@@ -27,7 +27,8 @@ const addMissingScheme = (text: string): string => {
   if (name !== undefined) return `service://${name}${port}${path}`;
   const servicePath = NAMESPACE_AND_NAME.exec(text)?.[1];
   if (servicePath !== undefined) return `service://${servicePath}`;
-  return HOST_AND_PORT.test(text) ? `${/:443(?:\/|$)/.test(text) ? 'https' : 'http'}://${text}` : text;
+  if (!HOST_AND_PORT.test(text)) return text;
+  return /:443(?:\/|$)/.test(text) ? `https://${text}` : `http://${text}`;
 };
 
 /** Matches a Prometheus UI link copied from a browser: `/graph?g0.expr=…`, or `/query?g0.expr=…` in Prometheus 3. */
@@ -55,7 +56,7 @@ const PER_QUERY_PARAMETERS = ['query', 'time', 'start', 'end', 'step', 'match[]'
  * https://grafana.com/docs/mimir/latest/references/http-api/ and
  * https://grafana.com/docs/grafana-cloud/send-data/metrics/metrics-influxdb/push-from-telegraf/
  */
-const QUERY_PATH_BY_WRITE_PATH: readonly (readonly [sent: RegExp, asked: string])[] = [
+const QUERY_PATH_BY_WRITE_PATH: readonly (readonly [writePath: RegExp, queryPath: string])[] = [
   [/\/api\/prom\/push$/, '/api/prom'],
   [/\/api\/v1\/push$/, '/prometheus'],
 ];
@@ -65,10 +66,8 @@ const toPrometheusBaseUrl = ({ origin, pathname, search }: URL): string => {
   const path = pathname.replace(/\/+$/, '');
   if (QUERY_UI_PAGE.test(`${path}${search}`)) return `${origin}${path.replace(/\/(?:graph|query)$/, '')}`;
   const writePathMapping = QUERY_PATH_BY_WRITE_PATH.find(([pattern]) => pattern.test(path));
-  const base =
-    writePathMapping === undefined
-      ? path.replace(API_PATH.test(path) ? API_PATH : UI_PAGE_PATH, '')
-      : path.replace(...writePathMapping);
+  const [suffix, replacement] = writePathMapping ?? [API_PATH.test(path) ? API_PATH : UI_PAGE_PATH, ''];
+  const base = path.replace(suffix, replacement);
   return `${origin}${base}${base === path ? search : removePerQueryParameters(search)}`;
 };
 
@@ -137,8 +136,16 @@ export const listProviderUrlWarnings = (text: string): readonly string[] => {
   return [findUrlSchemeWarning(text.trim()), pathHint].filter((warning) => warning !== null);
 };
 
-/** Guesses the full URL for an address without a scheme. Returns null if there is no likely guess. */
+/**
+ * Guesses the intended scheme for a misspelt one, or the full URL for an address without a scheme. Returns null if
+ * there is no likely guess.
+ */
 const guessIntendedUrl = (text: string): string | null => {
+  const scheme = /^([a-z]+):\/\//i.exec(text)?.[1];
+  if (scheme !== undefined) {
+    const closestScheme = findClosestName(scheme, ['http', 'https', 'service']);
+    return closestScheme === null || closestScheme === scheme ? null : `${closestScheme}://`;
+  }
   if (/^[a-z0-9-]+:\d+$/.test(text)) return `service://NAMESPACE/${text}`;
   return /^[a-z0-9-]+(?:\.[a-z0-9-]+)+(?:\/[\w/-]*)?$/i.test(text) ? `https://${text}` : null;
 };
@@ -215,14 +222,7 @@ export const hasUrlCredentials = (text: string): boolean => {
 };
 
 const describeInvalidProviderUrl = (text: string, title: string): string => {
-  const scheme = /^([a-z]+):\/\//i.exec(text)?.[1];
-  const closestScheme = scheme === undefined ? null : findClosestName(scheme, ['http', 'https', 'service']);
-  const suggestedUrl =
-    scheme === undefined
-      ? guessIntendedUrl(text)
-      : closestScheme === null || closestScheme === scheme
-        ? null
-        : `${closestScheme}://`;
+  const suggestedUrl = guessIntendedUrl(text);
   const suggestion = suggestedUrl === null ? '' : `. Did you mean ${quoteUserValue(suggestedUrl)}?`;
   return `${quoteUrlIfSafe(text, 'The value')} is not a valid ${title} URL. ${URL_FORMAT_HINT}${suggestion}`;
 };
@@ -259,16 +259,16 @@ export const readProviderAddress = (
     return address === null ? null : { address, authorization: null };
   }
   const url = parseHttpUrl(text) ?? parseHttpUrl(withEncodedUserinfo(text));
-  const problem =
-    url === null
-      ? describeInvalidProviderUrl(text, title)
-      : hasAtSignAfterHost(url)
-        ? 'The URL has an `@` after the host. In a username or password, encode `/`, `?` and `#` as `%2F`, `%3F` and `%23`. In the path, encode `@` as `%40`'
-        : url.hash !== '' && !isUiPageUrl(url)
-          ? `The ${title} URL must not contain \`#\``
-          : null;
-  if (problem !== null) report(tree.place, problem);
-  if (url === null || problem !== null) return null;
+  const reject = (message: string): null => {
+    report(tree.place, message);
+    return null;
+  };
+  if (url === null) return reject(describeInvalidProviderUrl(text, title));
+  if (hasAtSignAfterHost(url))
+    return reject(
+      'The URL has an `@` after the host. In a username or password, encode `/`, `?` and `#` as `%2F`, `%3F` and `%23`. In the path, encode `@` as `%40`',
+    );
+  if (url.hash !== '' && !isUiPageUrl(url)) return reject(`The ${title} URL must not contain \`#\``);
   return { address: { kind: 'url', url: toPrometheusBaseUrl(url) }, authorization: buildBasicAuthHeader(url) };
 };
 

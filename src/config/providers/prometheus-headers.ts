@@ -47,25 +47,28 @@ export const parseHeaderLines = (text: string): readonly HeaderLine[] => {
   if (json !== null) return json.map((header) => ({ text: header, line: 1 }));
   const lines = text.split('\n').map((rawLine, index) => ({ text: rawLine.trim(), line: index + 1 }));
   const contentLines = flattenParentKeys(lines.filter(({ text: line }) => line !== '' && !line.startsWith('# ')));
-  return contentLines.flatMap((headerLine, index): readonly HeaderLine[] => {
+  return contentLines.flatMap(({ text: lineText, line }, index) => {
     const [previousLine, nextLine] = [contentLines[index - 1]?.text ?? '', contentLines[index + 1]?.text ?? ''];
-    const [user, password] = [USER_KEY.exec(headerLine.text)?.[1], PASSWORD_KEY.exec(nextLine)?.[1]];
-    if (user !== undefined && password !== undefined)
-      return [
-        {
-          ...headerLine,
-          text: formatBasicAuthHeader(`${stripSurroundingQuotes(user)}:${stripSurroundingQuotes(password)}`),
-        },
-      ];
-    if (PASSWORD_KEY.test(headerLine.text) && USER_KEY.test(previousLine)) return [];
-    const value = NAME_KEY.test(headerLine.text) ? VALUE_KEY.exec(nextLine)?.[1] : undefined;
-    if (value !== undefined) {
-      const name = stripSurroundingQuotes(NAME_KEY.exec(headerLine.text)?.[1] ?? '');
-      return [{ ...headerLine, text: `${name}: ${stripSurroundingQuotes(value)}` }];
-    }
-    if (VALUE_KEY.test(headerLine.text) && NAME_KEY.test(previousLine)) return [];
-    return parseHeadersInLine(headerLine.text.replace(/^-\s+/, '')).map((header) => ({ ...headerLine, text: header }));
+    return parseHeadersWithAdjacentLines(lineText, previousLine, nextLine).map((header) => ({ text: header, line }));
   });
+};
+
+/**
+ * Parses the headers that start on a line. A `username:` or `name:` line is joined with the next line, which then has
+ * no header of its own.
+ */
+const parseHeadersWithAdjacentLines = (line: string, previousLine: string, nextLine: string): readonly string[] => {
+  const [user, password] = [USER_KEY.exec(line)?.[1], PASSWORD_KEY.exec(nextLine)?.[1]];
+  if (user !== undefined && password !== undefined)
+    return [formatBasicAuthHeader(`${stripSurroundingQuotes(user)}:${stripSurroundingQuotes(password)}`)];
+  if (PASSWORD_KEY.test(line) && USER_KEY.test(previousLine)) return [];
+
+  const [name, value] = [NAME_KEY.exec(line)?.[1], VALUE_KEY.exec(nextLine)?.[1]];
+  if (name !== undefined && value !== undefined)
+    return [`${stripSurroundingQuotes(name)}: ${stripSurroundingQuotes(value)}`];
+  if (VALUE_KEY.test(line) && NAME_KEY.test(previousLine)) return [];
+
+  return parseHeadersInLine(line.replace(/^-\s+/, ''));
 };
 
 /**
@@ -75,18 +78,18 @@ export const parseHeaderLines = (text: string): readonly HeaderLine[] => {
 const flattenParentKeys = (lines: readonly HeaderLine[]): readonly HeaderLine[] => {
   const findKeyValue = (key: RegExp): string | undefined => lines.map(({ text }) => key.exec(text)?.[1]).find(Boolean);
   const credentials = lines.some(({ text }) => text === 'authorization:') ? findKeyValue(CREDENTIALS_KEY) : undefined;
-  return lines.flatMap((headerLine, index) => {
-    if (PARENT_KEY_LINE.test(headerLine.text) && index < lines.length - 1) return [];
-    if (credentials === undefined) return [headerLine];
-    if (headerLine.text === 'authorization:')
-      return [
-        {
-          ...headerLine,
-          text: `Authorization: ${stripSurroundingQuotes(findKeyValue(TYPE_KEY) ?? 'Bearer')} ${stripSurroundingQuotes(credentials)}`,
-        },
-      ];
-    return TYPE_KEY.test(headerLine.text) || CREDENTIALS_KEY.test(headerLine.text) ? [] : [headerLine];
-  });
+  const flattenedLines: HeaderLine[] = [];
+  for (const [index, { text, line }] of lines.entries()) {
+    if (PARENT_KEY_LINE.test(text) && index < lines.length - 1) continue;
+    if (credentials !== undefined && (TYPE_KEY.test(text) || CREDENTIALS_KEY.test(text))) continue;
+    if (credentials !== undefined && text === 'authorization:') {
+      const scheme = stripSurroundingQuotes(findKeyValue(TYPE_KEY) ?? 'Bearer');
+      flattenedLines.push({ text: `Authorization: ${scheme} ${stripSurroundingQuotes(credentials)}`, line });
+    } else {
+      flattenedLines.push({ text, line });
+    }
+  }
+  return flattenedLines;
 };
 
 const formatBasicAuthHeader = (pair: string): string =>
@@ -231,19 +234,18 @@ const readHeaderLine = ({ text, line }: HeaderLine, report: (message: string) =>
   const colonIndex = text.indexOf(':');
   const name = text.slice(0, Math.max(0, colonIndex)).trim();
   const value = text.slice(colonIndex + 1).trim();
-  const reservedName = RESERVED_HEADERS.find((candidate) => candidate === name.toLowerCase());
-  const problem =
-    colonIndex < 0 || !HEADER_NAME.test(name) || LEFTOVER_SYNTAX.test(name)
-      ? ' is not a header. Use `Name: value`'
-      : value === '' || (/^authorization$/i.test(name) && AUTH_SCHEME_WITHOUT_TOKEN.test(value))
-        ? ' has an empty header value. Check that the secret exists'
-        : !/^[\t\x20-\x7e\x80-\xff]*$/.test(value)
-          ? ' has a character that is not allowed in a header value'
-          : reservedName !== undefined
-            ? ` sets \`${reservedName}\`, which is reserved for the HTTP client`
-            : null;
-  if (problem !== null) report(`Line ${line}${problem}`);
-  return problem === null ? [name, value] : null;
+  const reject = (reason: string): null => {
+    report(`Line ${line} ${reason}`);
+    return null;
+  };
+  if (colonIndex < 0 || !HEADER_NAME.test(name) || LEFTOVER_SYNTAX.test(name))
+    return reject('is not a header. Use `Name: value`');
+  if (value === '' || (/^authorization$/i.test(name) && AUTH_SCHEME_WITHOUT_TOKEN.test(value)))
+    return reject('has an empty header value. Check that the secret exists');
+  if (!/^[\t\x20-\x7e\x80-\xff]*$/.test(value)) return reject('has a character that is not allowed in a header value');
+  if (RESERVED_HEADERS.includes(name.toLowerCase()))
+    return reject(`sets \`${name.toLowerCase()}\`, which is reserved for the HTTP client`);
+  return [name, value];
 };
 
 const extractHeaderName = (line: string): string =>
@@ -258,17 +260,18 @@ const extractHeaderName = (line: string): string =>
  */
 export const listHeaderWarnings = (text: string): readonly string[] => {
   const rawLines = text.split('\n');
-  return parseHeaderLines(text).flatMap((headerLine) => {
+  const warnings: string[] = [];
+  for (const headerLine of parseHeaderLines(text)) {
     const header = readHeaderLine(headerLine, () => undefined);
-    if (header === null) return [];
+    if (header === null) continue;
     const name = extractHeaderName(rawLines[headerLine.line - 1] ?? '');
     const isRenamed = HEADER_NAME.test(name) && !LEFTOVER_SYNTAX.test(name) && name !== header[0].toLowerCase();
     const readAs = /^authorization$/i.test(header[0])
       ? 'credentials for `Authorization`'
       : 'the name of another header';
-    const renameWarning = isRenamed ? ` is read as ${readAs}, not as a header. Use \`Name: value\`` : null;
-    return [renameWarning, findHeaderPlaceholderProblem(...header)].flatMap((warning) =>
-      warning === null ? [] : `Line ${headerLine.line}${warning}`,
-    );
-  });
+    if (isRenamed) warnings.push(`Line ${headerLine.line} is read as ${readAs}, not as a header. Use \`Name: value\``);
+    const placeholderProblem = findHeaderPlaceholderProblem(...header);
+    if (placeholderProblem !== null) warnings.push(`Line ${headerLine.line}${placeholderProblem}`);
+  }
+  return warnings;
 };

@@ -104,9 +104,8 @@ const findMetricsPathProblem = (path: string): string | null => {
 export const listScrapeWarnings = (text: string): readonly string[] => {
   const [, scheme = '', host = ''] = /^(https?):\/\/([^/:]*):\d/i.exec(text.trim()) ?? [];
   const isLocal = /^(?:localhost|127\.0\.0\.1|0\.0\.0\.0|)$/i.test(host);
-  return isLocal && scheme.toLowerCase() !== 'https'
-    ? []
-    : [
-        `Only the port and path of \`scrape\` are used, because each pod is scraped at its own IP. Use ${SCRAPE_FORMAT_HINT}`,
-      ];
+  if (isLocal && scheme.toLowerCase() !== 'https') return [];
+  return [
+    `Only the port and path of \`scrape\` are used, because each pod is scraped at its own IP. Use ${SCRAPE_FORMAT_HINT}`,
+  ];
 };

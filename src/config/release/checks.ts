@@ -6,15 +6,14 @@ import type { Json, Ms } from '../../util/units.ts';
 import { CHECK_KEYS } from '../inputs/config-file-shape.ts';
 import { hasMisspeltKey } from '../metrics/metric-fields.ts';
 import { reportUnknownKeys } from '../metrics/metrics.ts';
-import { parseDuration } from '../text/durations.ts';
-import { type ConfigReader, getValidInput } from '../text/fields.ts';
+import { MS_PER_MINUTE, MS_PER_SECOND, parseDuration } from '../text/durations.ts';
+import { type ConfigReader, getScalarField, getValidInput } from '../text/fields.ts';
 import { isPortNumberOrName } from '../text/names.ts';
 import { findPathVariableProblem, findWorkspacePathProblem } from '../text/path.ts';
 import { createInputTree, findMapEntry, type MapTree, type ScalarTree, type SourcePosition } from '../text/tree.ts';
 import { findClosestName, quoteUserValue } from '../text/words.ts';
 import { parseManifestObjects } from './manifest-documents.ts';
 
-const MS_PER_MINUTE: Ms = 60_000;
 const DEFAULT_TEST_TIMEOUT_MS: Ms = 10 * MS_PER_MINUTE;
 /** A workflow or Job check may run for at most 6 hours, the job time limit on GitHub-hosted runners. */
 const MAX_TEST_TIMEOUT_MS: Ms = 360 * MS_PER_MINUTE;
@@ -41,10 +40,7 @@ const readWorkflowOrJobChecks = (
 ): readonly WorkflowCheck[] => {
   const seenFiles = new Set<string>();
   return trees.map((tree) => {
-    const getScalar = (key: string): ScalarTree | null => {
-      const value = findMapEntry(tree, key)?.value;
-      return value?.kind === 'scalar' && !reader.hasTypeError(value.place.path) ? value : null;
-    };
+    const getScalar = (key: string): ScalarTree | null => getScalarField(reader, tree, key);
     const fileNode = getScalar(kind.key);
     const file = fileNode === null ? '' : kind.resolveFile(fileNode.text.trim(), fileNode.place, reader);
     if (fileNode !== null && seenFiles.has(file))
@@ -73,7 +69,6 @@ const suggestWorkflowFileFix = (text: string): string => {
   return '. Use the name of a file in `.github/workflows`, such as `smoke-test.yml`';
 };
 
-const MS_PER_SECOND: Ms = 1_000;
 const DEFAULT_HTTP_TIMEOUT_MS: Ms = 5 * MS_PER_SECOND;
 const MAX_HTTP_TIMEOUT_MS: Ms = 30 * MS_PER_SECOND;
 const MAX_CHECKS = 20;
@@ -127,10 +122,7 @@ const reportInvalidCheckKeys = (tree: MapTree, { report }: ConfigReader): void =
 };
 
 const readHttpCheck = (tree: MapTree, reader: ConfigReader): SmokeCheck => {
-  const getScalar = (key: string): ScalarTree | null => {
-    const value = findMapEntry(tree, key)?.value;
-    return value?.kind === 'scalar' && !reader.hasTypeError(value.place.path) ? value : null;
-  };
+  const getScalar = (key: string): ScalarTree | null => getScalarField(reader, tree, key);
   if (tree.warning !== undefined) reader.warn('check-head-as-get', tree.warning);
   const path = getScalar('path');
   const body = getScalar('body');
@@ -175,7 +167,7 @@ export const readPortAndScheme = (
       node.place,
       `${quoteUserValue(node.text)} is not a port number (1 to 65535) or a port name. For TLS, use the form \`https:8443\``,
     );
-  return { port, scheme: scheme === 'https' ? 'https' : scheme === 'http' ? 'http' : null };
+  return { port, scheme: scheme === 'https' || scheme === 'http' ? scheme : null };
 };
 
 export const readExpectedStatusCode = (node: ScalarTree | null, { report }: ConfigReader): number | null => {
@@ -227,7 +219,11 @@ const readJobManifestText = (
     path.length > MAX_JOB_PATH_LENGTH || /\p{C}/u.test(path)
       ? `\`job\` must be a file path of at most ${MAX_JOB_PATH_LENGTH} characters, such as \`k8s/smoke-test.yaml\``
       : findWorkspacePathProblem(path, 'the Job manifest');
-  const result = pathError === null ? readWorkspaceFile(path) : ({ kind: 'refused', why: pathError } as const);
+  if (pathError !== null) {
+    report(place, pathError);
+    return null;
+  }
+  const result = readWorkspaceFile(path);
   if (result.kind === 'read') return result.text;
   const missingMessage = `The Job manifest ${quoteUserValue(path)} does not exist in the workspace. Check that the repository is checked out before this step`;
   report(place, result.kind === 'missing' ? (findPathVariableProblem(path) ?? missingMessage) : result.why);

@@ -66,7 +66,8 @@ export const readPreviewAndMatchInputs = (reader: ConfigReader): Pick<Spec, 'pre
       locateInput(reader, 'match'),
       '`match` and `preview` cannot be combined. Remove `preview`, and have testers send the header or cookie in `match`',
     );
-  return match !== null ? { match } : preview !== null ? { preview } : {};
+  if (match !== null) return { match };
+  return preview === null ? {} : { preview };
 };
 
 /**

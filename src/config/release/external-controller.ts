@@ -1,6 +1,7 @@
 // Reads the inputs for a release that Argo Rollouts or Flagger carries out.
 
 import { createFinding } from '../../findings/finding.ts';
+import type { ConfigFinding } from '../../findings/position.ts';
 import { createConfigFinding, formatFindingWithPosition } from '../../findings/position.ts';
 import type { FollowedControlSpec } from '../../model/external-spec.ts';
 import type { Spec } from '../../model/spec.ts';
@@ -42,14 +43,15 @@ export const readExternalControllerSettings = (
   manifest: Spec['manifest'],
 ): Pick<Spec, 'followed'> => {
   if (reader.hasExternalController !== true) return {};
-  const foreign = CONTROLLER_OWNED_INPUTS.flatMap(([advice, names]) =>
-    names.flatMap((name) => {
-      const place = reader.getInput(name)?.tree.place;
-      return place === undefined
-        ? []
-        : [createConfigFinding('input-owned-by-controller', place, `Remove \`${name}\`. ${advice}`)];
-    }),
-  );
+  const foreign: ConfigFinding[] = [];
+  for (const [advice, names] of CONTROLLER_OWNED_INPUTS)
+    for (const name of names) {
+      const input = reader.getInput(name);
+      if (input !== null)
+        foreign.push(
+          createConfigFinding('input-owned-by-controller', input.tree.place, `Remove \`${name}\`. ${advice}`),
+        );
+    }
   const isKindNamed = namesArgoRollout(reader) || (manifest !== null && manifest.deployment['kind'] !== 'Deployment');
   return { followed: { foreign, isKindNamed, otherwise: [] } };
 };

@@ -9,6 +9,7 @@ import {
 } from '../hints/image.ts';
 import { findObjectNameProblem, isDnsLabel } from '../text/names.ts';
 import { stripSurroundingQuotes } from '../text/quotes.ts';
+import type { ReportError } from '../text/tree.ts';
 import { type ConfigReporter, splitOnCommasAndLines, type TextPart, type Tree } from '../text/tree.ts';
 import { quoteUserValue } from '../text/words.ts';
 
@@ -30,8 +31,6 @@ const fixDigestSyntax = (image: string): string =>
 const JSON_OBJECT = /^\s*\{\s*"[^"\n]*"\s*:\s*[[{]/;
 const JSON_OBJECT_MESSAGE =
   'This is a JSON object, not an image. Extract the image with `fromJSON(…)` in the expression, or with `jq -r` in an earlier step';
-
-type ReportError = ConfigReporter['report'];
 
 /**
  * Explains why the text before `=` is not a container name. Users often paste `kubectl set image` arguments, such as
@@ -119,8 +118,12 @@ export const readImageInput = (
   for (const { image } of images)
     if (/:[^/]*[-_.]$/.test(image)) warn('image-tag-truncated', describeTruncatedTag(image));
   const unnamedImages = images.filter(({ container }) => container === null).map(({ image }) => image);
-  if (unnamedImages.length === images.length && unnamedImages.length > 1)
-    return selectOneTagPerRepository(unnamedImages, warn) ?? reportConflictingDigests(tree, report);
+  if (unnamedImages.length === images.length && unnamedImages.length > 1) {
+    const selectedImages = selectOneTagPerRepository(unnamedImages, warn);
+    if (selectedImages === null)
+      report(tree.place, '`image` lists two digests for one image. Keep only the one to release');
+    return selectedImages;
+  }
   return reportAmbiguousContainers(entries, report) ? null : images;
 };
 
@@ -131,14 +134,9 @@ export const readImageInput = (
 const describeTruncatedTag = (image: string): string =>
   `The tag of ${quoteUserValue(image)} ends with ${quoteUserValue(image.slice(-1))}. Check whether a variable after it is empty`;
 
-const reportConflictingDigests = (tree: Tree, report: ReportError): null => {
-  report(tree.place, '`image` lists two digests for one image. Keep only the one to release');
-  return null;
-};
-
 /**
  * Keeps one image for each repository. If several repositories remain, they are later matched against the Deployment's
- * current images.
+ * current images. Returns null if one repository has two digests.
  */
 const selectOneTagPerRepository = (
   images: readonly string[],
@@ -184,20 +182,25 @@ interface ImageEntry {
  */
 const reportAmbiguousContainers = (entries: readonly ImageEntry[], report: ReportError): boolean => {
   const seenContainers = new Set<string>();
-  const invalidEntries = entries.filter(({ part, image }) => {
-    if (image === null) return false;
+  let hasReported = false;
+  for (const { part, image } of entries) {
+    if (image === null) continue;
     const { container } = image;
-    if (container === null && entries.length > 1)
+    if (container === null && entries.length > 1) {
       report(
         part.place,
         `${quoteUserValue(part.text)} needs a container name, because there are multiple images. Use \`container=image\`. If one image was pushed to several registries, list only the one that the cluster pulls from`,
       );
-    const isDuplicate = container !== null && seenContainers.has(container);
-    if (isDuplicate) report(part.place, `Container ${quoteUserValue(container)} has two images`);
-    if (container !== null) seenContainers.add(container);
-    return isDuplicate || (container === null && entries.length > 1);
-  });
-  return invalidEntries.length > 0;
+      hasReported = true;
+    }
+    if (container === null) continue;
+    if (seenContainers.has(container)) {
+      report(part.place, `Container ${quoteUserValue(container)} has two images`);
+      hasReported = true;
+    }
+    seenContainers.add(container);
+  }
+  return hasReported;
 };
 
 const getImageDigest = (image: string): string | null => /@(.*)$/.exec(image)?.[1] ?? null;

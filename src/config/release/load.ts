@@ -19,7 +19,13 @@ import { API_SERVER_CONSUMED_HEADER } from '../providers/prometheus.ts';
 import { sendsCredentialsUnencrypted } from '../providers/prometheus-address.ts';
 import { readHeadersInput } from '../providers/prometheus-headers.ts';
 import { MS_PER_SECOND } from '../text/durations.ts';
-import { type ConfigReader, getScalarInput, getValidInput, isInputCertainlyUnset } from '../text/fields.ts';
+import {
+  type ConfigReader,
+  getScalarField,
+  getScalarInput,
+  getValidInput,
+  isInputCertainlyUnset,
+} from '../text/fields.ts';
 import { findMapEntry, type MapTree, type ScalarTree } from '../text/tree.ts';
 import { quoteUserValue, suggestClosestName } from '../text/words.ts';
 import { readCheckTimeout, readExpectedStatusCode, readPortAndScheme } from './checks.ts';
@@ -49,10 +55,7 @@ const findLoadPathProblem = (path: string): string | null => {
 
 const readLoadRequest = (tree: MapTree, defaultRate: number, reader: ConfigReader): LoadRequest => {
   const { report } = reader;
-  const getScalar = (key: string): ScalarTree | null => {
-    const value = findMapEntry(tree, key)?.value;
-    return value?.kind === 'scalar' && !reader.hasTypeError(value.place.path) ? value : null;
-  };
+  const getScalar = (key: string): ScalarTree | null => getScalarField(reader, tree, key);
   const getNumber = (key: string): number | null => {
     const value = getScalar(key)?.value;
     return typeof value === 'number' ? value : null;

@@ -125,7 +125,8 @@ const collectManifestObjects = (file: string, documents: readonly ManifestDocume
   const objects: LocatedManifestObject[] = [];
   const issues: ConfigFinding[] = [];
   for (const { value, locate } of documents) {
-    for (const { content, path } of isHelmPullNotice(value) ? [] : listDocumentObjects(value)) {
+    if (isHelmPullNotice(value)) continue;
+    for (const { content, path } of listDocumentObjects(value)) {
       const at = (innerPath: DocumentPath): SourcePosition => {
         const fullPath = [...path, ...innerPath];
         return { file, ...locate(fullPath), path: fullPath.reduce<string>(appendKeyPath, '') };

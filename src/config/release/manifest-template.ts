@@ -254,9 +254,11 @@ const reportMisplacedOrMistypedFields = (
   validKeys: readonly string[],
   report: ReportAtPath,
 ): void => {
-  for (const [parentPath, keys] of POD_FIELDS_BY_PARENT)
-    for (const key of keys === validKeys ? [] : keys.filter((field) => fields[field] != null))
+  for (const [parentPath, keys] of POD_FIELDS_BY_PARENT) {
+    if (keys === validKeys) continue;
+    for (const key of keys.filter((field) => fields[field] != null))
       report([...path, key], `${quoteUserValue(key)} is not a valid field here. Indent it under \`${parentPath}\``);
+  }
   // An empty map in place of a list is left to the API server, because chart values often use `{}` to mean none.
   for (const key of LIST_FIELDS.filter((field) => isRecord(fields[field]) && Object.keys(fields[field]).length > 0))
     report([...path, key], `${quoteUserValue(key)} must be a list, but is a map. Start each entry with \`- \``);

@@ -1,6 +1,5 @@
 // Reads the `manifest` input, and warns if its pod template has placeholders or a suspect image.
 
-import type { RuleId } from '../../findings/catalog/index.ts';
 import { type ConfigFinding, createConfigFinding } from '../../findings/position.ts';
 import { getImageRepository } from '../../kube/objects/image-name.ts';
 import { getManifestPodTemplate } from '../../kube/objects/manifest.ts';
@@ -9,11 +8,13 @@ import { findOtherWorkloadKind, formatNotDeploymentMessage } from '../../kube/ob
 import type { ImageChange, Manifest, ManifestObject } from '../../model/spec.ts';
 import { formatNameList } from '../../util/name-suggestions.ts';
 import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
+import type { Result } from '../../util/units.ts';
+import { ok, problem } from '../../util/units.ts';
 import { findImageWarning } from '../hints/image.ts';
 import { type ConfigReader, getValidInput } from '../text/fields.ts';
 import { isDnsSubdomain } from '../text/names.ts';
 import { describeMissingFile, findContentInsteadOfPathProblem, findWorkspacePathProblem } from '../text/path.ts';
-import type { ReportError, RuleWarning, SourcePosition } from '../text/tree.ts';
+import type { RuleWarning, SourcePosition } from '../text/tree.ts';
 import { describeUnexpandedVariable, findClosestName, quoteUserValue } from '../text/words.ts';
 import { type LocatedManifestObject, parseManifestObjects } from './manifest-documents.ts';
 import { applyImagesAndCheckTemplate, copyAsJson } from './manifest-template.ts';
@@ -63,20 +64,17 @@ const MAX_SHOWN_WARNINGS = 10;
 const listPodTemplateWarnings = (template: UnknownRecord, inputImages: readonly string[]): readonly RuleWarning[] => {
   const podSpec = asRecord(template['spec']);
   const containers = [...asArray(podSpec['containers']), ...asArray(podSpec['initContainers'])].map(asRecord);
-  const toWarnings = (rule: RuleId, messages: readonly string[]): readonly RuleWarning[] =>
-    messages.map((message) => [rule, message]);
-  const images = containers.flatMap(({ image }) =>
-    typeof image !== 'string' || inputImages.includes(image) ? [] : image,
-  );
-  return [
-    ...toWarnings(
-      'image-name-suspect',
-      images.flatMap((image) => findImageWarning(image) ?? []),
-    ),
-    ...toWarnings('manifest-env-placeholder', findEnvPlaceholders(containers)),
-    ...toWarnings('manifest-args-placeholder', containers.flatMap(findArgumentPlaceholders)),
-    ...toWarnings('manifest-env-reference', containers.flatMap(findUnresolvedEnvReferences)),
-  ].slice(0, MAX_SHOWN_WARNINGS);
+  const warnings: RuleWarning[] = [];
+  for (const { image } of containers) {
+    const message = typeof image === 'string' && !inputImages.includes(image) ? findImageWarning(image) : null;
+    if (message !== null) warnings.push(['image-name-suspect', message]);
+  }
+  for (const message of findEnvPlaceholders(containers)) warnings.push(['manifest-env-placeholder', message]);
+  for (const message of containers.flatMap(findArgumentPlaceholders))
+    warnings.push(['manifest-args-placeholder', message]);
+  for (const message of containers.flatMap(findUnresolvedEnvReferences))
+    warnings.push(['manifest-env-reference', message]);
+  return warnings.slice(0, MAX_SHOWN_WARNINGS);
 };
 
 /**
@@ -128,9 +126,11 @@ const SERVICE_ENV_VARIABLE = /_SERVICE_(?:HOST|PORT)|_PORT_\d+_/;
  * skipped, because it may define any variable before `env`.
  */
 const findUnresolvedEnvReferences = (container: UnknownRecord): readonly string[] => {
-  const env = asArray(container['envFrom']).length > 0 ? [] : asArray(container['env']).map(asRecord);
+  if (asArray(container['envFrom']).length > 0) return [];
+  const env = asArray(container['env']).map(asRecord);
   const firstIndexByName = new Map(env.map(({ name }, index) => [name, index] as const).toReversed());
-  return env.flatMap(({ name, value }, index) => {
+  const messages: string[] = [];
+  for (const [index, { name, value }] of env.entries()) {
     const referencedNames = [...(asString(value) ?? '').matchAll(/(?<!\$)\$\(([A-Z][A-Z0-9_]*)\)/g)].map(
       ([, variable = '']) => variable,
     );
@@ -138,11 +138,13 @@ const findUnresolvedEnvReferences = (container: UnknownRecord): readonly string[
       (variable) =>
         (firstIndexByName.get(variable) ?? Number.POSITIVE_INFINITY) > index && !SERVICE_ENV_VARIABLE.test(variable),
     );
-    if (unresolvedName === undefined) return [];
-    return firstIndexByName.has(unresolvedName)
+    if (unresolvedName === undefined) continue;
+    const message = firstIndexByName.has(unresolvedName)
       ? `${quoteUserValue(String(name))} refers to ${quoteUserValue(unresolvedName)}, which is defined later, so Kubernetes does not expand it. Define that variable first`
       : `${quoteUserValue(String(name))} refers to an undefined variable, so Kubernetes does not expand its \`$(…)\`. Define the variable first, or substitute it in an earlier step`;
-  });
+    messages.push(message);
+  }
+  return messages;
 };
 
 /** The Deployment to select from the manifest, and the images to set in it. */
@@ -153,10 +155,6 @@ export interface ManifestTarget {
   readonly images: readonly ImageChange[];
   /** The position of the `image` input, for error messages. */
   readonly imagePlace: SourcePosition;
-  /**
-   * True if an external controller runs the release. An Argo Rollout with its own pod template is then accepted too.
-   */
-  readonly hasExternalController?: boolean;
 }
 
 /**
@@ -166,16 +164,18 @@ export interface ManifestTarget {
 export const readManifestInput = (reader: ConfigReader, target: ManifestTarget | null): Manifest | null => {
   const file = readManifestFileObjects(reader);
   if (file === null || target === null) return null;
-  const manifest = buildManifestSpec(
-    file.path,
-    file.objects,
-    { ...target, hasExternalController: reader.hasExternalController === true },
-    reader.report,
-  );
+  const selection = selectTargetDeployment(file, target, reader.hasExternalController === true);
+  if (!selection.ok) {
+    reader.report(selection.problem.at, selection.problem.message, selection.problem.rule);
+    return null;
+  }
+
+  const { deployment, issues } = applyImagesAndCheckTemplate(selection.value, target);
+  for (const { at, message, rule } of issues) reader.report(at, message, rule);
+  const manifest = buildManifestSpec(file, selection.value, deployment);
+
   const inputImages = target.images.map(({ image }) => image);
-  for (const [rule, message] of manifest === null
-    ? []
-    : listPodTemplateWarnings(getManifestPodTemplate(manifest), inputImages))
+  for (const [rule, message] of listPodTemplateWarnings(getManifestPodTemplate(manifest), inputImages))
     reader.warn(rule, `${quoteUserValue(file.path)}: ${message}`);
   return manifest;
 };
@@ -246,57 +246,54 @@ const describeManifestContents = (
   return `It contains no Deployments${otherKindsText}`;
 };
 
-const readManifestFileObjects = (
-  reader: ConfigReader,
-): { readonly path: string; readonly objects: readonly LocatedManifestObject[] } | null => {
+const findManifestPathProblem = (reader: ConfigReader, path: string): string | null => {
+  if (path.includes('\n'))
+    return (
+      findContentInsteadOfPathProblem(path, 'the manifest') ??
+      '`manifest` takes one file, but several paths are listed. Combine them first with `kustomize build`, or with `cat` if each starts with `---`'
+    );
+  if (/[*?]/.test(path))
+    return `\`manifest\` takes one file, but ${quoteUserValue(path)} is a glob. Combine the files first with \`kustomize build\`, or with \`cat\` if each starts with \`---\``;
+  // Only a workflow input may name a manifest outside the workspace. A pull request can change the config file, and must
+  // not be able to read files that other steps left on the runner.
+  if (reader.getInput('manifest')?.source === 'input' && reader.isJobFile(path)) return null;
+  return findWorkspacePathProblem(path, 'the manifest');
+};
+
+export interface ManifestFile {
+  readonly path: string;
+  readonly objects: readonly LocatedManifestObject[];
+}
+
+/** Reads the file that `manifest` names. Returns null if the input is unset, or if the file is invalid and was reported. */
+const readManifestFileObjects = (reader: ConfigReader): ManifestFile | null => {
   const tree = getValidInput(reader, 'manifest');
   if (tree?.kind !== 'scalar') return null;
   const path = tree.text.trim();
-  const pathError = path.includes('\n')
-    ? (findContentInsteadOfPathProblem(path, 'the manifest') ??
-      '`manifest` takes one file, but several paths are listed. Combine them first with `kustomize build`, or with `cat` if each starts with `---`')
-    : /[*?]/.test(path)
-      ? `\`manifest\` takes one file, but ${quoteUserValue(path)} is a glob. Combine the files first with \`kustomize build\`, or with \`cat\` if each starts with \`---\``
-      : // Only a workflow input may name a manifest outside the workspace. A pull request can change the config file, and must not be able to read files that other steps left on the runner.
-        reader.getInput('manifest')?.source === 'input' && reader.isJobFile(path)
-        ? null
-        : findWorkspacePathProblem(path, 'the manifest');
-  if (pathError !== null) reader.report(tree.place, pathError);
-  if (pathError !== null) return null;
-  const result = reader.readWorkspaceFile(path);
-  if (result.kind !== 'read') {
-    const missingMessage = describeMissingFile(
-      path,
-      'Check that an earlier step checks out or generates it',
-      reader.readWorkspaceFile,
-    );
-    reader.report(
-      tree.place,
-      result.kind === 'missing'
-        ? missingMessage
-        : describeFolderAsManifest(path, result.inside ?? [], result.why, reader),
-    );
+  const reject = (message: string): null => {
+    reader.report(tree.place, message);
     return null;
-  }
+  };
+  const pathProblem = findManifestPathProblem(reader, path);
+  if (pathProblem !== null) return reject(pathProblem);
+
+  const result = reader.readWorkspaceFile(path);
+  if (result.kind === 'missing')
+    return reject(
+      describeMissingFile(path, 'Check that an earlier step checks out or generates it', reader.readWorkspaceFile),
+    );
+  if (result.kind === 'refused') return reject(describeFolderAsManifest(path, result.inside ?? [], result.why, reader));
+
   const { objects, issues } = parseManifestObjects(path, result.text, reader);
   for (const { at, message, rule } of issues) reader.report(at, message, rule);
   return objects === null || issues.length > 0 ? null : { path, objects };
 };
 
 const buildManifestSpec = (
-  file: string,
-  objects: readonly LocatedManifestObject[],
-  target: ManifestTarget,
-  report: ReportError,
-): Manifest | null => {
-  const start: SourcePosition = { file, line: 1, column: 1, path: '' };
-  const selected = selectTargetDeployment(objects, target, start);
-  if (!('content' in selected)) {
-    report(selected.at, selected.message, selected.rule);
-    return null;
-  }
-  const { deployment, issues } = applyImagesAndCheckTemplate(selected, target);
-  for (const { at, message, rule } of issues) report(at, message, rule);
+  { path: file, objects }: ManifestFile,
+  selected: LocatedManifestObject,
+  deployment: Manifest['deployment'],
+): Manifest => {
   const getLineAndColumn = (...path: readonly string[]) => {
     const { line, column } = selected.locate(path);
     return { line: line ?? 1, column: column ?? 1 };
@@ -330,14 +327,17 @@ const isRolloutWithOwnTemplate = ({ kind, content }: LocatedManifestObject): boo
 const buildDeploymentNotFoundFinding = (at: SourcePosition, message: string): ConfigFinding =>
   createConfigFinding('manifest-deployment-not-found', at, message);
 
-/** Returns the manifest's target Deployment, or a finding that explains why it was not found. */
+/**
+ * Returns the manifest's target Deployment, or a finding that explains why it was not found. If an external controller
+ * runs the release, an Argo Rollout with its own pod template is accepted too.
+ */
 const selectTargetDeployment = (
-  objects: readonly LocatedManifestObject[],
-  { deployment, namespace, hasExternalController }: ManifestTarget,
-  start: SourcePosition,
-): LocatedManifestObject | ConfigFinding => {
-  const deployments = objects.filter(
-    (object) => object.kind === 'Deployment' || (hasExternalController === true && isRolloutWithOwnTemplate(object)),
+  file: ManifestFile,
+  { deployment, namespace }: ManifestTarget,
+  hasExternalController: boolean,
+): Result<LocatedManifestObject, ConfigFinding> => {
+  const deployments = file.objects.filter(
+    (object) => object.kind === 'Deployment' || (hasExternalController && isRolloutWithOwnTemplate(object)),
   );
   const sameNamed = deployments.filter(({ name }) => name === deployment);
   const candidates = sameNamed.filter(
@@ -345,15 +345,17 @@ const selectTargetDeployment = (
   );
   const [first, second] = candidates;
   if (first !== undefined && second !== undefined)
-    return buildDeploymentNotFoundFinding(second.locate([]), describeDuplicateDeployment(first, second));
-  if (first !== undefined) return first;
+    return problem(buildDeploymentNotFoundFinding(second.locate([]), describeDuplicateDeployment(first, second)));
+  if (first !== undefined) return ok(first);
   const [inOtherNamespace] = sameNamed;
   if (inOtherNamespace !== undefined)
-    return buildDeploymentNotFoundFinding(
-      inOtherNamespace.locate(['metadata', 'namespace']),
-      `Deployment ${quoteUserValue(deployment)} is in namespace ${quoteUserValue(inOtherNamespace.namespace ?? '')}, but the release targets ${quoteUserValue(namespace ?? '')}. Change one of them`,
+    return problem(
+      buildDeploymentNotFoundFinding(
+        inOtherNamespace.locate(['metadata', 'namespace']),
+        `Deployment ${quoteUserValue(deployment)} is in namespace ${quoteUserValue(inOtherNamespace.namespace ?? '')}, but the release targets ${quoteUserValue(namespace ?? '')}. Change one of them`,
+      ),
     );
-  return explainMissingDeployment(objects, deployments, deployment, start);
+  return problem(explainMissingDeployment(file, deployments, deployment));
 };
 
 const describeDuplicateDeployment = (first: LocatedManifestObject, second: LocatedManifestObject): string => {
@@ -363,10 +365,9 @@ const describeDuplicateDeployment = (first: LocatedManifestObject, second: Locat
 };
 
 const explainMissingDeployment = (
-  objects: readonly LocatedManifestObject[],
+  { path, objects }: ManifestFile,
   deployments: readonly LocatedManifestObject[],
   deployment: string,
-  start: SourcePosition,
 ): ConfigFinding => {
   const sameName = objects.find(
     ({ kind, name, content }) =>
@@ -388,7 +389,7 @@ const explainMissingDeployment = (
     ? '. A name contains an unsubstituted placeholder. Run `envsubst` on the file first'
     : '';
   return buildDeploymentNotFoundFinding(
-    start,
+    { file: path, line: 1, column: 1, path: '' },
     `The manifest has no Deployment ${quoteUserValue(deployment)}. ${contents}${placeholderHint}`,
   );
 };

@@ -84,10 +84,8 @@ const describeUnknownRouteKind = (word: string, { routeKinds }: AdapterCatalog):
 /**
  * Builds the error for a kind that several routers use, such as Ingress. Only the user knows which controller is meant.
  */
-const describeAmbiguousRouteKind = (word: string, name: string | undefined, kinds: readonly RouteKind[]): string => {
-  const words = kinds.map((kind) =>
-    name === undefined ? getPrimaryKindAlias(kind) : `${getPrimaryKindAlias(kind)}/${name}`,
-  );
+const describeAmbiguousRouteKind = (word: string, kinds: readonly RouteKind[]): string => {
+  const words = kinds.map(getPrimaryKindAlias);
   return `${quoteUserValue(word)} is ambiguous. Use the name of its controller, one of ${words.map(quoteUserValue).join(', ')}`;
 };
 
@@ -106,11 +104,10 @@ const resolveRouteKind = (
     return problem(`${quoteUserValue(word)} is not a supported route: ${unsupportedRoute.advice}`);
   if (kind === undefined) return problem(describeUnknownRouteKind(word, catalog));
   if (otherKinds.length === 0) return ok(kind);
+  if (name === undefined) return problem(describeAmbiguousRouteKind(word, kinds));
   // If several routers use this kind, the router is determined later from the class of the object in the cluster.
   const genericKind = kind.kind.toLowerCase();
-  return name === undefined
-    ? problem(describeAmbiguousRouteKind(word, name, kinds))
-    : ok({ ...kind, aliases: [genericKind], router: genericKind });
+  return ok({ ...kind, aliases: [genericKind], router: genericKind });
 };
 
 /** Rewrites kubectl's `httproute web` and the YAML style `httproute: web` as `httproute/web`. */
@@ -138,18 +135,32 @@ const readCrossNamespaceRoute = (
   report: ReportError,
 ): ParsedRoute | null => {
   const [namespace = '', name = '', ...extraSegments] = path;
-  const error =
-    extraSegments.length > 0
-      ? `Invalid route ${quoteUserValue(part.text)}. Use \`KIND/NAME\` or \`KIND/NAMESPACE/NAME\``
-      : !kind.ok
-        ? kind.problem
-        : CROSS_NAMESPACE_GROUPS.includes(kind.value.group)
-          ? (findObjectNameProblem(namespace, 'label') ?? findObjectNameProblem(name, 'subdomain'))
-          : `Invalid route ${quoteUserValue(part.text)}. Use \`KIND/NAME\`. Only Gateway API routes and Istio VirtualServices can be in another namespace than the Deployment`;
-  if (error !== null) report(part.place, error);
-  return error !== null || !kind.ok
-    ? null
-    : { kind: getPrimaryKindAlias(kind.value), name, namespace, router: kind.value.router };
+  const reject = (message: string): null => {
+    report(part.place, message);
+    return null;
+  };
+  if (extraSegments.length > 0)
+    return reject(`Invalid route ${quoteUserValue(part.text)}. Use \`KIND/NAME\` or \`KIND/NAMESPACE/NAME\``);
+  if (!kind.ok) return reject(kind.problem);
+  if (!CROSS_NAMESPACE_GROUPS.includes(kind.value.group))
+    return reject(
+      `Invalid route ${quoteUserValue(part.text)}. Use \`KIND/NAME\`. Only Gateway API routes and Istio VirtualServices can be in another namespace than the Deployment`,
+    );
+  const nameError = findObjectNameProblem(namespace, 'label') ?? findObjectNameProblem(name, 'subdomain');
+  if (nameError !== null) return reject(nameError);
+  return { kind: getPrimaryKindAlias(kind.value), name, namespace, router: kind.value.router };
+};
+
+/** Builds the error for a `route` entry without a `/`, which may be a kind, a router or the name of a route. */
+const describeSingleWordRoute = (text: string, word: string, catalog: AdapterCatalog): string => {
+  const kind = resolveRouteKind(word, undefined, catalog);
+  if (kind.ok || catalog.routeKinds.some(({ router }) => router === word))
+    return describeMissingRouteName(word, catalog);
+  // A word that does not resemble any route kind is assumed to be the route's name.
+  const isName = findObjectNameProblem(text, 'subdomain') === null && !resemblesRouteKind(word, catalog);
+  const explanation = isName ? `${quoteUserValue(text)} is missing the kind before the name` : kind.problem;
+  const example = quoteUserValue(`httproute/${isName ? text : 'checkout'}`);
+  return `${explanation}. Use \`KIND/NAME\`, such as ${example}, or \`replicas\``;
 };
 
 const readRouteEntry = (part: TextPart, catalog: AdapterCatalog, report: ReportError): ParsedRoute | null => {
@@ -161,25 +172,11 @@ const readRouteEntry = (part: TextPart, catalog: AdapterCatalog, report: ReportE
     report(part.place, `${quoteUserValue(word)} takes no name and cannot be combined with other routes`);
     return null;
   }
-  const kind = resolveRouteKind(word, name, catalog);
-  const isRouter = catalog.routeKinds.some(({ router }) => router === word);
-  if (name === undefined && (kind.ok || isRouter)) {
-    report(part.place, describeMissingRouteName(word, catalog));
-    return null;
-  }
   if (name === undefined) {
-    // A word that does not resemble any route kind is assumed to be the route's name.
-    const isName =
-      !kind.ok && findObjectNameProblem(part.text, 'subdomain') === null && !resemblesRouteKind(word, catalog);
-    const explanation = isName
-      ? `${quoteUserValue(part.text)} is missing the kind before the name`
-      : kind.ok
-        ? ''
-        : kind.problem;
-    const example = quoteUserValue(`httproute/${isName ? part.text : 'checkout'}`);
-    report(part.place, `${explanation}. Use \`KIND/NAME\`, such as ${example}, or \`replicas\``);
+    report(part.place, describeSingleWordRoute(part.text, word, catalog));
     return null;
   }
+  const kind = resolveRouteKind(word, name, catalog);
   if (extraSegments.length > 0) return readCrossNamespaceRoute(part, kind, [name, ...extraSegments], report);
   const nameError = findObjectNameProblem(name, 'subdomain');
   if (!kind.ok) report(part.place, kind.problem);

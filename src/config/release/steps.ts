@@ -13,14 +13,15 @@ import { formatDurationInput, MS_PER_SECOND, parseDuration } from '../text/durat
 import {
   type ConfigReader,
   getDefaultDuration,
+  getScalarField,
   type InputValue,
   locateInput,
   readDurationInput,
   readOptionalChoiceInput,
   rejectInputIfSet,
 } from '../text/fields.ts';
+import type { ScalarTree } from '../text/tree.ts';
 import {
-  findMapEntry,
   type MapTree,
   type ReportError,
   type SourcePosition,
@@ -237,12 +238,13 @@ const buildStepsFromWeights = (reader: ConfigReader, splitBy: SplitBy): readonly
       reader,
       '`blue-green` sends all traffic to one version, but with `route: replicas` stable keeps receiving traffic. Use `route: selector`',
     );
-  const weights =
-    weightsInput === null
-      ? getDefaultPercentages(splitBy, isBlueGreen).map((percent) => percent * 100)
-      : readWeightList(splitOnCommasAndLines(weightsInput.tree), weightsInput.tree.place, reader.report);
-  const steps = weights?.map((weight) => ({ weight, intervalMs, approval: false })) ?? null;
-  if (steps === null || !isBlueGreen) return steps;
+  let weights: readonly BasisPoints[] | null;
+  if (weightsInput === null) weights = getDefaultPercentages(splitBy, isBlueGreen).map((percent) => percent * 100);
+  else weights = readWeightList(splitOnCommasAndLines(weightsInput.tree), weightsInput.tree.place, reader.report);
+  if (weights === null) return null;
+
+  const steps = weights.map((weight) => ({ weight, intervalMs, approval: false }));
+  if (!isBlueGreen) return steps;
   const partialSteps = steps.filter(({ weight }) => weight < ALL_TRAFFIC);
   return [...partialSteps, { weight: ALL_TRAFFIC, intervalMs: keepMs, approval: false }];
 };
@@ -268,10 +270,10 @@ const reportStrategyConflict = (reader: ConfigReader, message: string): null => 
 
 const readStepsInput = (stepsInput: InputValue, reader: ConfigReader): readonly StepSpec[] | null => {
   if (stepsInput.tree.kind !== 'list') return null;
-  const steps = stepsInput.tree.items.flatMap((item) => {
-    const step = item.kind === 'map' ? readStepEntry(item, reader) : null;
-    return step === null ? [] : [step];
-  });
+  const steps = stepsInput.tree.items
+    .filter((item) => item.kind === 'map')
+    .map((item) => readStepEntry(item, reader))
+    .filter((step) => step !== null);
   const orderError = findRepeatedWeightProblem(steps) ?? findWeightOrderProblem(steps.map((step) => step.weight));
   if (orderError !== null) reader.report(stepsInput.tree.place, orderError);
   return orderError === null && steps.length === stepsInput.tree.items.length ? steps : null;
@@ -296,10 +298,7 @@ const findRepeatedWeightProblem = (steps: readonly StepSpec[]): string | null =>
 
 const readStepEntry = (tree: MapTree, reader: ConfigReader): StepSpec | null => {
   reportUnknownKeys(tree, 'step', STEP_KEYS, reader.report);
-  const getScalar = (key: string) => {
-    const value = findMapEntry(tree, key)?.value;
-    return value?.kind === 'scalar' && !reader.hasTypeError(value.place.path) ? value : null;
-  };
+  const getScalar = (key: string): ScalarTree | null => getScalarField(reader, tree, key);
   const weightTree = getScalar('weight');
   const weight = weightTree === null ? null : parseWeightInput(weightTree.text.trim());
   if (weightTree !== null && weight?.ok === false) reader.report(weightTree.place, weight.problem);

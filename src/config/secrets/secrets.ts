@@ -36,6 +36,9 @@ const listHeaderSecrets = (line: string): readonly string[] => {
   return [value, secret, pair, pair.slice(pair.indexOf(':') + 1), ...listTokenLikeWords(line)];
 };
 
+const listSecretsInHeaders = (text: string): readonly string[] =>
+  parseHeaderLines(text).flatMap((line) => listHeaderSecrets(line.text));
+
 const WORD_SEPARATORS = /[\s"'`,;{}[\]\\]+/;
 const MIN_UNLABELLED_SECRET_LENGTH = 8;
 
@@ -58,7 +61,8 @@ const listUrlSecrets = (text: string): readonly string[] => {
   const pair = text.slice(0, Math.max(0, atSignIndex)).replace(/^\s*(?:[a-z][a-z0-9+.-]*:\/+|https?:|\/+)/i, '');
   const query = new URLSearchParams(/\?([^#]*)/.exec(text)?.[1] ?? '');
   const tokens = [...query].filter(([name]) => isCredentialName(name)).map(([, value]) => value);
-  return [...(pair === '' ? [] : listBasicAuthSecrets(pair)), ...tokens, ...tokens.map(encodeURIComponent)];
+  const userInfoSecrets = pair === '' ? [] : listBasicAuthSecrets(pair);
+  return [...userInfoSecrets, ...tokens, ...tokens.map(encodeURIComponent)];
 };
 
 /** Certificates are public and are not masked. Any other text in a CA input may be a private key. */
@@ -76,15 +80,13 @@ const listSecretsInCaBundle = (text: string): readonly string[] =>
  * masked, because words such as `checkout` appear in every report.
  */
 const listNotifierSecrets = ({ form }: NotifierInput, text: string): readonly string[] => {
-  if (form === 'headers') return parseHeaderLines(text).flatMap((line) => listHeaderSecrets(line.text));
+  if (form === 'headers') return listSecretsInHeaders(text);
   const value = stripSurroundingQuotes(text.trim()).replace(/^bearer\s+/i, '');
-  const keys = value.split(/[/?&=]/).flatMap(findRandomLookingStrings);
-  return [
-    ...(value.length < MIN_UNLABELLED_SECRET_LENGTH ? [] : [value]),
-    ...keys,
-    ...listUrlSecrets(value),
-    ...findCredentialsInText(text),
-  ];
+  const secrets: string[] = [];
+  if (value.length >= MIN_UNLABELLED_SECRET_LENGTH) secrets.push(value);
+  secrets.push(...value.split(/[/?&=]/).flatMap(findRandomLookingStrings));
+  secrets.push(...listUrlSecrets(value), ...findCredentialsInText(text));
+  return secrets;
 };
 
 type SecretExtractor = (text: string) => readonly string[];
@@ -99,14 +101,14 @@ const SECRET_EXTRACTORS: Readonly<Record<string, SecretExtractor>> = {
   ),
   'github-token': (text) => [text, ...text.split(/\s+/)],
   kubeconfig: listKubeconfigSecrets,
-  'prometheus-headers': (text) => parseHeaderLines(text).flatMap((line) => listHeaderSecrets(line.text)),
+  'prometheus-headers': listSecretsInHeaders,
   prometheus: (text) => [...listUrlSecrets(text), ...findCredentialsInText(text), ...findAssignedCredentials(text)],
   'prometheus-ca': listSecretsInCaBundle,
-  'store-headers': (text) => parseHeaderLines(text).flatMap((line) => listHeaderSecrets(line.text)),
+  'store-headers': listSecretsInHeaders,
   'store-url': (text) => [...listUrlSecrets(text), ...findCredentialsInText(text), ...findAssignedCredentials(text)],
   'store-ca': listSecretsInCaBundle,
-  'web-headers': (text) => parseHeaderLines(text).flatMap((line) => listHeaderSecrets(line.text)),
-  'load-headers': (text) => parseHeaderLines(text).flatMap((line) => listHeaderSecrets(line.text)),
+  'web-headers': listSecretsInHeaders,
+  'load-headers': listSecretsInHeaders,
   'load-url': (text) => [...listUrlSecrets(text), ...findCredentialsInText(text)],
   'web-ca': listSecretsInCaBundle,
 } satisfies Partial<Record<InputName, SecretExtractor>>;
@@ -140,7 +142,8 @@ export const selectSecretsForSubstringMasking = (secrets: readonly string[]): re
 
 const createDefaultSecretExtractor =
   (name: string) =>
-  (text: string): readonly string[] => [
-    ...findCredentialsInText(text),
-    ...(INPUTS_WITH_ASSIGNMENTS.includes(name) ? [] : findAssignedCredentials(text)),
-  ];
+  (text: string): readonly string[] => {
+    const credentials = findCredentialsInText(text);
+    if (INPUTS_WITH_ASSIGNMENTS.includes(name)) return credentials;
+    return [...credentials, ...findAssignedCredentials(text)];
+  };

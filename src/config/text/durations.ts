@@ -30,7 +30,10 @@ export const formatDurationInput = (duration: Ms): string => {
     [Math.floor((duration % MS_PER_HOUR) / MS_PER_MINUTE), 'm'],
     [Math.floor((duration % MS_PER_MINUTE) / MS_PER_SECOND), 's'],
   ] as const;
-  const text = parts.flatMap(([count, unit]) => (count === 0 ? [] : [`${count}${unit}`])).join('');
+  const text = parts
+    .filter(([count]) => count !== 0)
+    .map(([count, unit]) => `${count}${unit}`)
+    .join('');
   return text === '' ? '0s' : text;
 };
 

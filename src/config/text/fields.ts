@@ -12,8 +12,8 @@ import { findRandomLookingStrings } from './credentials.ts';
 import { MAX_DURATION_MS, MS_PER_SECOND, parseDuration, parseDurationConstant } from './durations.ts';
 import { findObjectNameProblem, type NameForm, readObjectName } from './names.ts';
 import type { WorkspaceFileResult } from './path.ts';
-import type { SourcePosition } from './tree.ts';
-import { type ConfigReporter, type ScalarTree, type Tree, withDefaultRule } from './tree.ts';
+import type { MapTree, SourcePosition } from './tree.ts';
+import { type ConfigReporter, findMapEntry, type ScalarTree, type Tree, withDefaultRule } from './tree.ts';
 import { quoteUserValue, suggestClosestName } from './words.ts';
 
 /** The value of an input, and whether it came from the workflow or from the config file. */
@@ -41,6 +41,12 @@ export interface ConfigReader extends ConfigReporter {
 export const getScalarInput = (reader: ConfigReader, name: InputName): ScalarTree | null => {
   const tree = reader.getInput(name)?.tree;
   return tree?.kind === 'scalar' && !reader.hasTypeError(tree.place.path) ? tree : null;
+};
+
+/** Returns the scalar at a key of a list entry. Returns null if it is unset, is not a scalar, or has a type error. */
+export const getScalarField = (reader: ConfigReader, entry: MapTree, key: string): ScalarTree | null => {
+  const value = findMapEntry(entry, key)?.value;
+  return value?.kind === 'scalar' && !reader.hasTypeError(value.place.path) ? value : null;
 };
 
 export const readTextInput = (reader: ConfigReader, name: InputName): string | null => {

@@ -19,9 +19,9 @@ export const findContentInsteadOfPathProblem = (value: string, fileDescription: 
   const kubeconfig = classifyKubeconfigInput(value);
   if (kubeconfig.kind === 'content' && /\bclusters["']?\s*:/.test(kubeconfig.text))
     return `Expected the path of ${fileDescription}, got a kubeconfig. Pass it as \`kubeconfig\``;
-  return /^[\w-]+:\s|^\{\s*"/m.test(kubeconfig.kind === 'content' ? kubeconfig.text : value)
-    ? `Expected the path of ${fileDescription}, got file content. Commit it as a file, or write it to one in an earlier step`
-    : null;
+  const text = kubeconfig.kind === 'content' ? kubeconfig.text : value;
+  if (!/^[\w-]+:\s|^\{\s*"/m.test(text)) return null;
+  return `Expected the path of ${fileDescription}, got file content. Commit it as a file, or write it to one in an earlier step`;
 };
 
 /**

@@ -166,11 +166,11 @@ const splitScalar = (tree: ScalarTree, separator: RegExp): readonly TextPart[] =
 /** Returns the non-empty lines of a scalar, or the items of a list. */
 export const splitIntoLines = (tree: Tree): readonly TextPart[] => {
   if (tree.kind === 'map') return [];
-  const parts =
-    tree.kind === 'scalar'
-      ? splitScalar(tree, /\n/)
-      : tree.items.flatMap((item) => (item.kind === 'scalar' ? [{ text: item.text.trim(), place: item.place }] : []));
-  return parts.filter((part) => part.text !== '');
+  if (tree.kind === 'scalar') return splitScalar(tree, /\n/).filter((part) => part.text !== '');
+  return tree.items
+    .filter((item) => item.kind === 'scalar')
+    .map((item) => ({ text: item.text.trim(), place: item.place }))
+    .filter((part) => part.text !== '');
 };
 
 /** Matches a newline or comma, except for the commas in bash's lowercase expansion `${NAME,,}`. */
@@ -407,8 +407,9 @@ const buildScalarNode = (context: YamlParseContext, node: Scalar, place: SourceP
   const { value } = node;
   if (typeof value === 'string')
     return { kind: 'scalar', value, text: value, place, at: createScalarLocator(context, node, value, place) };
-  const text = typeof value === 'number' ? (node.source ?? String(value)) : value === null ? '' : String(value);
-  const scalarValue = typeof value === 'number' || typeof value === 'boolean' || value === null ? value : text;
+  if (value === null) return createNullNode(place);
+  const text = typeof value === 'number' ? (node.source ?? String(value)) : String(value);
+  const scalarValue = typeof value === 'number' || typeof value === 'boolean' ? value : text;
   return { kind: 'scalar', value: scalarValue, text, place, at: () => place };
 };
 

@@ -27,7 +27,7 @@ export const usesVendorQueryLanguage = (tree: MapTree): boolean => {
 const hasTargetGroupPlaceholder = (text: string): boolean =>
   findPlaceholders(text).some(({ name }) => name === TARGET_GROUP_PLACEHOLDER);
 
-type QueryProblem = readonly [offset: number, message: string | null];
+type QueryProblem = readonly [offset: number, message: string];
 
 const LOOKS_LIKE_PROMQL = /^\s*\w+\{\s*\w+\s*(?:=~?|!=)\s*"/;
 const USE_PROMQL_HINT = 'To use `prometheus` or `scrape`, add `language: promql` to the metric';
@@ -36,39 +36,36 @@ const findVendorQueryProblems = (kind: ProviderKind, query: ProviderQuery): read
   const { text, use } = query;
   if (text.trim() === '') return [[0, 'The query is empty']];
   if (text.length > MAX_QUERY_LENGTH) return [[0, `The query is longer than ${MAX_QUERY_LENGTH} characters`]];
-  const validPlaceholders: readonly string[] = [
-    ...PLACEHOLDERS,
-    ...(kind.language.hasTargetGroups ? [TARGET_GROUP_PLACEHOLDER] : []),
-  ];
+  const validPlaceholders: string[] = [...PLACEHOLDERS];
+  if (kind.language.hasTargetGroups) validPlaceholders.push(TARGET_GROUP_PLACEHOLDER);
   const placeholders = findQueryPlaceholders(kind.language, text);
   const ignoresVersion =
     use === 'count' &&
     placeholders.every(({ name }) => validPlaceholders.includes(name)) &&
     !hasPerVersionPlaceholder(text) &&
     !hasTargetGroupPlaceholder(text);
-  const problems: readonly QueryProblem[] = [
-    ...findUnclosedQueryPlaceholders(kind.language, text).map(
-      (offset): QueryProblem => [offset, 'The placeholder has no closing `}}`'],
-    ),
-    ...placeholders.map(
-      (placeholder): QueryProblem => [
-        placeholder.from,
-        validPlaceholders.includes(placeholder.name)
-          ? findPlaceholderError(kind.language, text, placeholder)
-          : `Unknown placeholder ${quoteUserValue(placeholder.name)}${suggestClosestName(placeholder.name, validPlaceholders)}`,
-      ],
-    ),
-    [0, kind.problemOf?.({ ...query, text: text.trim() }) ?? null],
-    [
+
+  const problems: QueryProblem[] = [];
+  for (const offset of findUnclosedQueryPlaceholders(kind.language, text))
+    problems.push([offset, 'The placeholder has no closing `}}`']);
+  for (const placeholder of placeholders) {
+    const { name, from } = placeholder;
+    const message = validPlaceholders.includes(name)
+      ? findPlaceholderError(kind.language, text, placeholder)
+      : `Unknown placeholder ${quoteUserValue(name)}${suggestClosestName(name, validPlaceholders)}`;
+    if (message !== null) problems.push([from, message]);
+  }
+  const vendorProblem = kind.problemOf?.({ ...query, text: text.trim() }) ?? null;
+  if (vendorProblem !== null) problems.push([0, vendorProblem]);
+  if (ignoresVersion)
+    problems.push([
       0,
-      ignoresVersion
-        ? 'The query reads the same data for canary and stable, so it can never fail. Select by a placeholder such as `{{deployment}}`'
-        : null,
-    ],
-  ];
-  return LOOKS_LIKE_PROMQL.test(text) && problems.some(([, message]) => message !== null)
-    ? [[0, `This is PromQL, but \`store\` is ${kind.title}. ${USE_PROMQL_HINT}`]]
-    : problems;
+      'The query reads the same data for canary and stable, so it can never fail. Select by a placeholder such as `{{deployment}}`',
+    ]);
+
+  if (problems.length > 0 && LOOKS_LIKE_PROMQL.test(text))
+    return [[0, `This is PromQL, but \`store\` is ${kind.title}. ${USE_PROMQL_HINT}`]];
+  return problems;
 };
 
 const toProviderQuery = (key: string, text: string): ProviderQuery => ({
@@ -82,7 +79,7 @@ export const readVendorQuery = ({ scalar, report, tree }: MetricFields, key: str
   const node = scalar(key);
   if (node === null) return '';
   for (const [offset, message] of findVendorQueryProblems(kind, toProviderQuery(key, node.text)))
-    if (message !== null) report(node.at(offset), message);
+    report(node.at(offset), message);
   const every = key === 'query' ? findMapEntry(tree, 'every') : null;
   if (every !== null)
     report(
@@ -106,21 +103,23 @@ export const listVendorQueryWarnings = (
   kind: ProviderKind,
 ): readonly RuleWarning[] => {
   const allQueries = metrics.flatMap(listVendorQueries);
-  const listWarnings = (query: ProviderQuery): readonly (readonly [string | null, RuleId])[] => [
-    [
-      LOOKS_LIKE_PROMQL.test(query.text) ? `This looks like PromQL. ${USE_PROMQL_HINT}` : null,
-      'vendor-query-is-promql',
-    ],
-    ...findQueryPlaceholders(kind.language, query.text).map(
-      (use) => [findPlaceholderWarning(kind.language, query.text, use), 'vendor-query-placeholder'] as const,
-    ),
-    [kind.warningOf?.(query, allQueries) ?? null, 'vendor-query-suspect'],
-  ];
-  return metrics.flatMap((metric) =>
-    [...new Map(listVendorQueries(metric).flatMap(listWarnings))].flatMap(([text, rule]): readonly RuleWarning[] =>
-      text === null ? [] : [[rule, `Metric ${quoteUserValue(metric.name)}: ${text}`]],
-    ),
-  );
+  const warnings: RuleWarning[] = [];
+  for (const metric of metrics) {
+    const ruleByMessage = new Map<string, RuleId>();
+    for (const query of listVendorQueries(metric)) {
+      if (LOOKS_LIKE_PROMQL.test(query.text))
+        ruleByMessage.set(`This looks like PromQL. ${USE_PROMQL_HINT}`, 'vendor-query-is-promql');
+      for (const placeholder of findQueryPlaceholders(kind.language, query.text)) {
+        const message = findPlaceholderWarning(kind.language, query.text, placeholder);
+        if (message !== null) ruleByMessage.set(message, 'vendor-query-placeholder');
+      }
+      const vendorWarning = kind.warningOf?.(query, allQueries) ?? null;
+      if (vendorWarning !== null) ruleByMessage.set(vendorWarning, 'vendor-query-suspect');
+    }
+    for (const [message, rule] of ruleByMessage)
+      warnings.push([rule, `Metric ${quoteUserValue(metric.name)}: ${message}`]);
+  }
+  return warnings;
 };
 
 /**

@@ -11,7 +11,7 @@ import {
   sendsCredentialsUnencrypted,
 } from '../providers/prometheus-address.ts';
 import { type Header, readHeadersInput } from '../providers/prometheus-headers.ts';
-import { formatDurationInput, parseDuration } from '../text/durations.ts';
+import { formatDurationInput, MS_PER_HOUR, MS_PER_MINUTE, parseDuration } from '../text/durations.ts';
 import { type ConfigReader, getScalarInput, getValidInput, locateInput, rejectInputIfSet } from '../text/fields.ts';
 import { stripSurroundingQuotes } from '../text/quotes.ts';
 import { findClosestName, formatBacktickList, suggestClosestName } from '../text/words.ts';
@@ -32,21 +32,18 @@ const readProviderKind = (reader: ConfigReader, kinds: readonly ProviderKind[]):
   const providerName = normaliseProviderName(getScalarInput(reader, 'store')?.text ?? '');
   const kind = kinds.find(({ name, title }) => [name, title].map(normaliseProviderName).includes(providerName));
   if (kind !== undefined) return kind;
-  const names = kinds.map(({ name }) => name);
-  const closestName = findClosestName(providerName, names);
-  const hint = providerName.includes('/')
-    ? '. Put the URL in `store-url`'
-    : closestName === null
-      ? ''
-      : `. Did you mean \`${closestName}\`?`;
-  reportInputError(
-    reader,
-    'store',
-    PROMQL_PROVIDER_NAME.test(providerName)
-      ? 'This provider supports PromQL. Remove `store`, and set its URL in `prometheus`'
-      : `Unknown metrics provider. Valid values: ${formatBacktickList(names)}${hint}`,
-  );
+  reportInputError(reader, 'store', describeUnknownProvider(providerName, kinds));
   return null;
+};
+
+const describeUnknownProvider = (providerName: string, kinds: readonly ProviderKind[]): string => {
+  if (PROMQL_PROVIDER_NAME.test(providerName))
+    return 'This provider supports PromQL. Remove `store`, and set its URL in `prometheus`';
+  const names = kinds.map(({ name }) => name);
+  const error = `Unknown metrics provider. Valid values: ${formatBacktickList(names)}`;
+  if (providerName.includes('/')) return `${error}. Put the URL in \`store-url\``;
+  const closestName = findClosestName(providerName, names);
+  return closestName === null ? error : `${error}. Did you mean \`${closestName}\`?`;
 };
 
 const readVendorAddress = (
@@ -97,7 +94,8 @@ const readVendorConnection = (
   const parsedAddress = readVendorAddress(reader, kind, settings);
   const inputHeaders = headersTree === null ? [] : readHeadersInput(headersTree, reader.report);
   const ca = caTree === null ? null : readCaCertificates(caTree, reader.report);
-  const headers = [...(inputHeaders ?? []), ...(parsedAddress?.authorization ? [parsedAddress.authorization] : [])];
+  const headers = [...(inputHeaders ?? [])];
+  if (parsedAddress?.authorization) headers.push(parsedAddress.authorization);
   const countHeaders = (headerName: string): number =>
     headers.filter(([name]) => name.toLowerCase() === headerName.toLowerCase()).length;
   const missingHeaders = inputHeaders === null ? [] : (kind.headers ?? []).filter((name) => countHeaders(name) === 0);
@@ -155,8 +153,6 @@ export const readVendorConfig = (reader: ConfigReader, kinds: readonly ProviderK
 };
 
 const SETTINGS_INPUT = 'store-settings';
-const MS_PER_MINUTE: Ms = 60_000;
-const MS_PER_HOUR: Ms = 3_600_000;
 const MAX_BUCKET_MS: Ms = 300_000;
 
 type ReportMessage = (message: string) => void;
