@@ -3,14 +3,9 @@ import { isNamespaceWideCommand } from './inputs/commands.ts';
 import type { ParsedInputs } from './parsed-inputs.ts';
 import { readValidMetricSources } from './providers/providers.ts';
 import { buildExternalControlSpec } from './release/external-controller.ts';
-import {
-  type ConfigReader,
-  readNamespaceInput,
-  readObjectNameInput,
-  readTextInput,
-  requireInput,
-} from './text/fields.ts';
-import { withDefaultRule } from './text/tree.ts';
+import { type ConfigReader, readTextInput, requireInput } from './text/fields.ts';
+import { readNamespaceInput, readObjectNameInput } from './text/object-names.ts';
+import { withDefaultRule } from './text/reporter.ts';
 
 const ALL_NAMESPACES = '*';
 

@@ -22,10 +22,10 @@ import {
   getValidInput,
   readBooleanInput,
   readDurationInput,
-  readObjectNameInput,
   readOptionalChoiceInput,
 } from './text/fields.ts';
-import { withDefaultRule } from './text/tree.ts';
+import { readObjectNameInput } from './text/object-names.ts';
+import { withDefaultRule } from './text/reporter.ts';
 import { listVendorQueryWarnings, withProviderRequestCount, withTargetGroupLookup } from './vendors/queries.ts';
 import { readVendorConfig } from './vendors/vendor.ts';
 

@@ -2,22 +2,18 @@
 
 import type { ImageChange, Spec } from '../model/spec.ts';
 import { relativiseMetricUrls } from './endpoints/web.ts';
-import { applyVersionSelectorChecks } from './metrics/query-checks.ts';
+import { applyVersionSelectorChecks } from './metrics/version-selectors.ts';
 import type { ParsedInputs } from './parsed-inputs.ts';
 import { readMetricSources } from './providers/providers.ts';
 import { usesHelmOrApply } from './release/application.ts';
 import { checkInputCombinations } from './release/conflicts.ts';
 import { readExternalControllerSettings } from './release/external-controller.ts';
 import { resolveKnativeRoute } from './release/knative.ts';
-import { explainUninferableDeployment, inferDeploymentFromManifest, readManifestInput } from './release/manifest.ts';
-import {
-  type ConfigReader,
-  locateInput,
-  readNamespaceInput,
-  readObjectNameInput,
-  requireInput,
-} from './text/fields.ts';
-import { withDefaultRule } from './text/tree.ts';
+import { readManifestInput } from './release/manifest.ts';
+import { explainUninferableDeployment, inferDeploymentFromManifest } from './release/manifest-target.ts';
+import { type ConfigReader, locateInput, requireInput } from './text/fields.ts';
+import { readNamespaceInput, readObjectNameInput } from './text/object-names.ts';
+import { withDefaultRule } from './text/reporter.ts';
 
 /**
  * The `image` input may be empty because GitHub drops job outputs that contain a secret:

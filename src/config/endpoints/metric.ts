@@ -4,7 +4,8 @@ import { findPlaceholders, findUnclosedPlaceholders } from '../../model/placehol
 import { type ConfiguredMetric, hasRelativeThreshold, PLACEHOLDERS } from '../../model/spec.ts';
 import { parseJsonPath } from '../../util/json-path.ts';
 import type { MetricFields } from '../metrics/metric-fields.ts';
-import { type ConfigReporter, findMapEntry, type MapTree } from '../text/tree.ts';
+import type { ConfigReporter } from '../text/reporter.ts';
+import { findMapEntry, type MapTree } from '../text/tree.ts';
 import { quoteUserValue, suggestClosestName } from '../text/words.ts';
 import { findMetricUrlProblem } from './web.ts';
 

@@ -2,8 +2,9 @@ import type { ProviderKind } from '../../model/provider-kind.ts';
 import { SIGNALS } from '../../model/signals.ts';
 import type { ConfiguredMetric } from '../../model/spec.ts';
 import { METRIC_KEYS } from '../inputs/config-file-shape.ts';
-import { findMapEntry, type MapTree, type ReportError, type ScalarTree, type SourcePosition } from '../text/tree.ts';
-import { findClosestName } from '../text/words.ts';
+import { hasMisspeltKey } from '../text/entry-keys.ts';
+import type { ReportError } from '../text/reporter.ts';
+import { findMapEntry, type MapTree, type ScalarTree, type SourcePosition } from '../text/tree.ts';
 
 /** Accessors for the keys of one entry in `metrics`, used while it is parsed. */
 export interface MetricFields {
@@ -44,13 +45,6 @@ export const createMetricFields = (
     report,
   };
 };
-
-/**
- * Returns true if the map has a likely misspelling of one of `keys`. Callers use it to avoid also reporting that key as
- * missing.
- */
-export const hasMisspeltKey = (tree: MapTree, keys: readonly string[], validKeys: readonly string[]): boolean =>
-  tree.entries.some(({ key }) => !validKeys.includes(key) && keys.includes(findClosestName(key, validKeys) ?? ''));
 
 type MetricKind = ConfiguredMetric['kind'];
 

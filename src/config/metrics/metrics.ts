@@ -1,11 +1,8 @@
-// Parses the `metrics` input, including each metric's thresholds: `min`, `max`, `max-increase`, `ceiling` and `slo`.
+// Parses the entries of the `metrics` input.
 
 import { PODS_METRIC_NAME } from '../../model/pod-health.ts';
 import { SIGNALS } from '../../model/signals.ts';
-import type { ConfiguredMetric, CountedSpec, MeasuredSpec } from '../../model/spec.ts';
-import { evaluateConstantExpression } from '../../promql/arithmetic.ts';
-import { isBinaryOperation, parsePromql } from '../../promql/expression.ts';
-import type { Ms } from '../../util/units.ts';
+import type { ConfiguredMetric, CountedSpec } from '../../model/spec.ts';
 import {
   attachMetricEndpoint,
   copyExternalKeyToQuery,
@@ -13,32 +10,12 @@ import {
   readEndpointQuery,
   readMetricEndpoint,
 } from '../endpoints/metric.ts';
-import { findKeyAliasAdvice, type ListEntryKind } from '../hints/input-aliases.ts';
 import { readBoundUnit } from '../hints/numbers.ts';
 import { METRIC_KEYS } from '../inputs/config-file-shape.ts';
-import { formatDurationInput, parseDuration } from '../text/durations.ts';
-import {
-  computeMaxBurnRate,
-  computeSloErrorRateCeiling,
-  describeInvalidDecrease,
-  describeInvalidIncrease,
-  describeInvalidRatio,
-  describeInvalidSlo,
-  formatPercentage,
-  isRatio,
-  parsePercentage,
-} from '../text/ratios.ts';
-import {
-  type ConfigReporter,
-  findMapEntry,
-  type MapTree,
-  type ReportError,
-  type ReportWarning,
-  type SourcePosition,
-  splitOnCommasAndLines,
-  type Tree,
-} from '../text/tree.ts';
-import { appendKeyPath, formatBacktickList, quoteUserValue, suggestClosestName } from '../text/words.ts';
+import { reportUnknownKeys } from '../text/entry-keys.ts';
+import type { ConfigReporter, ReportError, ReportWarning } from '../text/reporter.ts';
+import { findMapEntry, type MapTree, type SourcePosition, splitOnCommasAndLines, type Tree } from '../text/tree.ts';
+import { appendKeyPath, quoteUserValue, suggestClosestName } from '../text/words.ts';
 import { readVendorQuery, toVendorMetric, usesVendorQueryLanguage } from '../vendors/queries.ts';
 import type { ParsedVendorConfig } from '../vendors/vendor.ts';
 import { createMetricFields, type MetricFields, readMetricKind } from './metric-fields.ts';
@@ -47,6 +24,7 @@ import { isPodsPreset, reportInvalidPodsPresetKeys } from './pods-preset.ts';
 import { applyQuerySanityChecks } from './query-checks.ts';
 import { findPromqlProblems, type PromqlUse } from './syntax.ts';
 import { buildThresholdConversions, listUnitWarnings, reportAmbiguousUnit } from './threshold-units.ts';
+import { readErrorRateLimits, readQueryThresholds, reportMissingLatencyBound } from './thresholds.ts';
 
 /** Maps alternative names of routers, frameworks and instrumentation to the preset that covers them. */
 const PRESET_ALIASES: Readonly<Record<string, string>> = {
@@ -78,182 +56,9 @@ const resolvePresetAlias = (text: string): string => {
     : lowerCaseName;
 };
 
-const DEFAULT_EVERY_MS = 10_000;
-const MIN_EVERY_MS = 1_000;
-const THRESHOLD_KEYS = ['min', 'max', 'max-increase', 'max-decrease'];
-
-type QueryThresholds = Pick<
-  MeasuredSpec,
-  'min' | 'max' | 'maxIncrease' | 'maxDecrease' | 'failureLimit' | 'failedChecks' | 'everyMs'
->;
-
-/** Reads a query's thresholds. Invalid values are reported and replaced by defaults. */
-const readQueryThresholds = (fields: MetricFields): QueryThresholds => {
-  const { tree, number, report } = fields;
-  const [min, max] = [number('min'), number('max')];
-  if (!THRESHOLD_KEYS.some((key) => findMapEntry(tree, key) !== null))
-    report(
-      tree.place,
-      `A \`query\` metric needs a threshold. Set at least one of ${formatBacktickList(THRESHOLD_KEYS)}${suggestThresholdFromComparison(fields.scalar('query')?.text ?? '')}`,
-    );
-  reportAmbiguousUnit(fields, ['min', 'max']);
-  if (min !== null && max !== null && min > max)
-    report(tree.place, `\`min\` (${min}) is greater than \`max\` (${max})`);
-  if (findMapEntry(tree, 'failure-limit') !== null && findMapEntry(tree, 'failed-checks') !== null)
-    report(
-      fields.placeOf('failed-checks'),
-      '`failure-limit` and `failed-checks` cannot be combined. After a failed measurement, the first lets the rollout advance and the second holds it. Remove one',
-    );
-  return {
-    min,
-    max,
-    maxIncrease: readMaxIncrease(fields),
-    ...readMaxDecrease(fields),
-    failureLimit: number('failure-limit') ?? 0,
-    failedChecks: number('failed-checks'),
-    everyMs: readMeasurementInterval(fields),
-  };
-};
-
-/**
- * Advises moving a comparison out of the query and into `min` or `max`. Both are suggested, because an alert's
- * comparison describes failure and a success condition's describes success.
- */
-const suggestThresholdFromComparison = (query: string): string => {
-  const expression = parsePromql(query) ?? undefined;
-  const limit = isBinaryOperation(expression, '>', '>=', '<', '<=')
-    ? evaluateConstantExpression(expression?.args[1])
-    : null;
-  if (limit === null) return '';
-  const [alertKey, conditionKey] = isBinaryOperation(expression, '>', '>=') ? ['max', 'min'] : ['min', 'max'];
-  return `. Remove the comparison from the query. Set \`${alertKey}: ${limit}\` if it describes a failure, as in an alert, or \`${conditionKey}: ${limit}\` if it describes success`;
-};
-
-const readMeasurementInterval = ({ scalar, report }: MetricFields): number => {
-  const tree = scalar('every');
-  if (tree === null) return DEFAULT_EVERY_MS;
-  const every = parseDuration(tree.text, MIN_EVERY_MS);
-  if (every.ok) return every.value;
-  report(tree.place, every.problem);
-  return DEFAULT_EVERY_MS;
-};
-
-/** Reads `max-increase` as a ratio, so `20%` becomes 0.2. */
-const readMaxIncrease = ({ scalar, report }: MetricFields): number | null => {
-  const tree = scalar('max-increase');
-  if (tree === null) return null;
-  const increase = parsePercentage(tree.text.trim());
-  if (increase === null) report(tree.place, describeInvalidIncrease(tree.text.trim()));
-  return increase;
-};
-
-/** `max-decrease` must be below 100%, because a larger decrease could never fail. */
-const readMaxDecrease = ({ scalar, report }: MetricFields): Pick<MeasuredSpec, 'maxDecrease'> => {
-  const tree = scalar('max-decrease');
-  if (tree === null) return {};
-  const maxDecrease = parsePercentage(tree.text.trim());
-  if (maxDecrease !== null && maxDecrease < 1) return { maxDecrease };
-  report(tree.place, describeInvalidDecrease(tree.text.trim()));
-  return {};
-};
-
-/**
- * At a burn rate of 14.4, a 30-day error budget is used up in 50 hours: https://sre.google/workbook/alerting-on-slos/
- */
-const DEFAULT_BURN_RATE = 14.4;
-
-type ErrorRateLimits = Pick<CountedSpec, 'ceiling' | 'floor' | 'slo'>;
-
-/**
- * Reads the absolute thresholds on the error rate, which apply in addition to the comparison with stable. Invalid
- * values are reported and become null.
- */
-const readErrorRateLimits = (fields: MetricFields): ErrorRateLimits => {
-  const slo = readSlo(fields);
-  const explicitCeiling = readRatioField(fields, 'ceiling');
-  const floor = readRatioField(fields, 'floor');
-  const hasKey = (key: string): boolean => findMapEntry(fields.tree, key) !== null;
-  if (hasKey('slo') && hasKey('ceiling'))
-    fields.report(
-      fields.placeOf('ceiling'),
-      '`slo` and `ceiling` cannot be combined, because `slo` sets the ceiling. Remove one',
-    );
-  if (hasKey('burn-rate') && !hasKey('slo')) fields.report(fields.placeOf('burn-rate'), '`burn-rate` requires `slo`');
-  const ceiling = slo === null ? explicitCeiling : computeSloErrorRateCeiling(slo.objective, slo.burnRate);
-  reportFloorAboveCeiling(fields, ceiling, floor, slo === null ? 'ceiling' : 'slo');
-  return { ceiling, floor, slo };
-};
-
-const reportFloorAboveCeiling = (
-  fields: MetricFields,
-  ceiling: number | null,
-  floor: number | null,
-  name: string,
-): void => {
-  if (ceiling === null || floor === null || floor < ceiling) return;
-  const [floorText, ceilingText] = [formatPercentage(floor), formatPercentage(ceiling)];
-  const ceilingLabel = name === 'slo' ? 'the ceiling derived from `slo`' : '`ceiling`';
-  fields.report(fields.placeOf('floor'), `\`floor\` (${floorText}) must be below ${ceilingLabel} (${ceilingText})`);
-};
-
-/** Reads a ratio above 0 and below 1, written as a number or a percentage. */
-const readRatioField = ({ scalar, report }: MetricFields, key: string): number | null => {
-  const tree = scalar(key);
-  if (tree === null) return null;
-  const text = tree.text.trim();
-  const isText = typeof tree.value === 'string';
-  const value = isText ? parsePercentage(text) : Number(tree.value);
-  if (value !== null && isRatio(value)) return value;
-  const isQuotedNumber = isText && text !== '' && isRatio(Number(text));
-  report(
-    tree.place,
-    isQuotedNumber
-      ? `Expected a number, got the string ${quoteUserValue(text)}. Remove the quotes`
-      : describeInvalidRatio(text),
-  );
-  return null;
-};
-
-const readSlo = ({ scalar, number, placeOf, report }: MetricFields): ErrorRateLimits['slo'] => {
-  const tree = scalar('slo');
-  const burnRate = number('burn-rate') ?? DEFAULT_BURN_RATE;
-  if (tree === null) return null;
-  const objective = parsePercentage(tree.text.trim());
-  if (objective === null || !isRatio(objective)) {
-    report(tree.place, describeInvalidSlo(tree.text.trim()));
-    return null;
-  }
-  const ceiling = computeSloErrorRateCeiling(objective, burnRate);
-  if (isRatio(ceiling)) return { objective, burnRate };
-  report(
-    placeOf('slo'),
-    `An SLO of ${quoteUserValue(tree.text)} with a \`burn-rate\` of ${burnRate} gives a ceiling of ${formatPercentage(ceiling)}, which no error rate can exceed. Set \`burn-rate\` below ${computeMaxBurnRate(objective)}`,
-  );
-  return null;
-};
-
 const MAX_METRIC_NAME_LENGTH = 80;
 const MAX_UNIT_LENGTH = 16;
 const AUTO_PRESET = 'auto';
-
-/**
- * Warns if a metric's `every` is longer than a step's interval, because that step could then pass without a
- * measurement.
- */
-export const warnOfInfrequentMeasurements = (
-  metrics: readonly ConfiguredMetric[],
-  intervalMs: Ms,
-  warn: ConfigReporter['warn'],
-): void => {
-  for (const metric of metrics) {
-    if (metric.kind !== 'measured' || metric.store !== undefined || metric.everyMs <= intervalMs) continue;
-    const [every, interval] = [formatDurationInput(metric.everyMs), formatDurationInput(intervalMs)];
-    warn(
-      'metric-interval-too-long',
-      `Metric ${quoteUserValue(metric.name)} is measured every \`${every}\`, but a step lasts only \`${interval}\``,
-    );
-  }
-};
 
 /**
  * Parses the list of metrics. Reports every error, and returns null if any metric is invalid. `presets` holds the valid
@@ -292,22 +97,6 @@ const reportPastedAlertingRule = (tree: MapTree, report: ReportError): boolean =
       'This is an alerting rule. Rename `alert` to `name` and `expr` to `query`, move the threshold to `min` or `max`, and remove `for`, `labels` and `annotations`',
     );
   return isAlertingRule;
-};
-
-/** Reports each key of a map that is not in `validKeys`, with a suggestion. */
-export const reportUnknownKeys = (
-  tree: MapTree,
-  entryKind: ListEntryKind,
-  validKeys: readonly string[],
-  report: ReportError,
-): void => {
-  for (const { key, place } of tree.entries) {
-    if (!validKeys.includes(key))
-      report(
-        place,
-        `Unknown key ${quoteUserValue(key)} in \`${tree.place.path}\`${findKeyAliasAdvice(key, entryKind) ?? suggestClosestName(key, validKeys)}`,
-      );
-  }
 };
 
 interface MetricListContext {
@@ -450,22 +239,6 @@ const reportUnknownPreset = ({ scalar, report }: MetricFields, presets: readonly
   report(presetNode.place, `${error}${hint}${hint.endsWith('?') ? '' : '. Use `auto` to detect the preset'}`);
 };
 
-/**
- * A latency metric needs `bound` to use `ceiling`, `floor` or `slo`, because they apply to the fraction of requests
- * that are slower than `bound`.
- */
-const reportMissingLatencyBound = ({ tree, report }: MetricFields): void => {
-  if (findMapEntry(tree, 'bound') !== null) return;
-  for (const key of ['ceiling', 'floor', 'slo']) {
-    const entry = findMapEntry(tree, key);
-    if (entry !== null)
-      report(
-        entry.place,
-        `\`${key}\` requires \`bound\` here, because it applies to the share of requests slower than \`bound\``,
-      );
-  }
-};
-
 const readMetricUnit = ({ scalar, report }: MetricFields): string | null => {
   const unit = scalar('unit');
   if (unit !== null && (unit.text.length > MAX_UNIT_LENGTH || /\p{Cc}/u.test(unit.text)))
@@ -486,23 +259,6 @@ const readPromqlField = ({ scalar, report }: MetricFields, key: string, use: Pro
     report(place, isPositionInexact ? `${message} (character ${offset + 1} of the query)` : message);
   }
   return query.trim();
-};
-
-/** `failure-limit` resets at each step, so it can never be exceeded if no step has more measurements than that. */
-export const warnOfUnreachableFailureLimit = (
-  metrics: readonly ConfiguredMetric[],
-  longestStepMs: Ms,
-  warn: ReportWarning,
-): void => {
-  for (const metric of metrics) {
-    if (metric.kind !== 'measured' || metric.store !== undefined || metric.dryRun) continue;
-    const maxMeasurements = Math.floor(longestStepMs / metric.everyMs) + 1;
-    if (metric.failureLimit < maxMeasurements) continue;
-    warn(
-      'failure-limit-unreachable',
-      `Metric ${quoteUserValue(metric.name)} may never fail. \`failure-limit: ${metric.failureLimit}\` resets at each step, and a \`${formatDurationInput(longestStepMs)}\` step only has time for ${maxMeasurements === 1 ? 'one measurement' : `${maxMeasurements} measurements`}. Use \`failed-checks: ${metric.failureLimit + 1}\` instead, which holds the step while a measurement fails`,
-    );
-  }
 };
 
 /** The labels that Prometheus Operator, Thanos and Mimir use to identify a Prometheus replica. */

@@ -9,7 +9,7 @@ import {
   type QueryUnit,
   type ThresholdQuantity,
 } from '../hints/numbers.ts';
-import type { RuleWarning } from '../text/tree.ts';
+import type { RuleWarning } from '../text/reporter.ts';
 import { appendKeyPath, quoteUserValue } from '../text/words.ts';
 import type { MetricFields } from './metric-fields.ts';
 

@@ -4,7 +4,8 @@ import type { InputName } from '../inputs/inputs.ts';
 import { isCredentialName } from '../text/credentials.ts';
 import { type ConfigReader, getScalarInput, locateInput } from '../text/fields.ts';
 import { stripSurroundingQuotes } from '../text/quotes.ts';
-import { type ReportError, type ScalarTree, splitIntoLines, type TextPart } from '../text/tree.ts';
+import type { ReportError } from '../text/reporter.ts';
+import { type ScalarTree, splitIntoLines, type TextPart } from '../text/tree.ts';
 import { formatBacktickList, suggestClosestName } from '../text/words.ts';
 import type { Header } from './prometheus-headers.ts';
 

@@ -2,7 +2,8 @@ import type { PrometheusSpec } from '../../model/providers-spec.ts';
 import { decodePercentEncoding } from '../../util/percent-encoding.ts';
 import { isCredentialName } from '../text/credentials.ts';
 import { isDnsLabel, isPortNumberOrName } from '../text/names.ts';
-import type { ReportError, ScalarTree } from '../text/tree.ts';
+import type { ReportError } from '../text/reporter.ts';
+import type { ScalarTree } from '../text/tree.ts';
 import { findClosestName, quoteUserValue } from '../text/words.ts';
 import type { Header } from './prometheus-headers.ts';
 

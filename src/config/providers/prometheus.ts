@@ -1,7 +1,8 @@
 import type { PrometheusSpec } from '../../model/providers-spec.ts';
 import { PEM_CERTIFICATE } from '../text/credentials.ts';
 import { type ConfigReader, getScalarInput, getValidInput } from '../text/fields.ts';
-import type { ReportError, ScalarTree } from '../text/tree.ts';
+import type { ReportError } from '../text/reporter.ts';
+import type { ScalarTree } from '../text/tree.ts';
 import { readCloudAuth } from './auth.ts';
 import { readProviderAddress, sendsCredentialsUnencrypted } from './prometheus-address.ts';
 import { readHeadersInput } from './prometheus-headers.ts';

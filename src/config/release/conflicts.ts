@@ -3,18 +3,20 @@
 import type { SourcesSpec } from '../../model/providers-spec.ts';
 import type { ConfiguredMetric } from '../../model/spec.ts';
 import { ALL_TRAFFIC } from '../../util/units.ts';
-import { warnOfInfrequentMeasurements, warnOfUnreachableFailureLimit } from '../metrics/metrics.ts';
+import { warnOfInfrequentMeasurements, warnOfUnreachableFailureLimit } from '../metrics/measurement-timing.ts';
 import { hasPerVersionPlaceholder } from '../metrics/syntax.ts';
 import type { ParsedInputs } from '../parsed-inputs.ts';
 import { rejectMetricsWithoutSource, warnOfUnusedScraping } from '../providers/metric-coverage.ts';
 import type { ConfigReader } from '../text/fields.ts';
-import { isInputCertainlyUnset, locateInput, readNonDeploymentKind, rejectInputIfSet } from '../text/fields.ts';
-import { withDefaultRule } from '../text/tree.ts';
+import { isInputCertainlyUnset, locateInput, rejectInputIfSet } from '../text/fields.ts';
+import { readNonDeploymentKind } from '../text/object-names.ts';
+import { withDefaultRule } from '../text/reporter.ts';
 import { formatBacktickList, quoteUserValue } from '../text/words.ts';
 import { rejectInputsUnsupportedByWholeRelease, rejectPruneWithoutApply } from './application.ts';
 import { NO_METRICS_WARNING } from './external-controller.ts';
 import { rejectUntilWeightWithoutStep, warnOfApprovalExceedingTimeout } from './policy.ts';
-import { formatWeightInput, rejectStepsExceedingTimeout } from './steps.ts';
+import { rejectStepsExceedingTimeout } from './steps.ts';
+import { formatWeightInput } from './weights.ts';
 
 interface ReleaseInputs extends ParsedInputs {
   /** The name of the stable Deployment, or null if it is missing or invalid. */

@@ -6,7 +6,8 @@ import { createConfigFinding, formatFindingWithPosition } from '../../findings/p
 import type { FollowedControlSpec } from '../../model/external-spec.ts';
 import type { Spec } from '../../model/spec.ts';
 import type { InputName } from '../inputs/inputs.ts';
-import { type ConfigReader, namesArgoRollout, readChoiceInput } from '../text/fields.ts';
+import { type ConfigReader, readChoiceInput } from '../text/fields.ts';
+import { namesArgoRollout } from '../text/object-names.ts';
 
 /** The inputs that Flagger or Argo Rollouts would ignore, grouped by the advice to show. */
 const CONTROLLER_OWNED_INPUTS: readonly (readonly [advice: string, names: readonly InputName[]])[] = [

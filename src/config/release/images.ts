@@ -9,8 +9,8 @@ import {
 } from '../hints/image.ts';
 import { findObjectNameProblem, isDnsLabel } from '../text/names.ts';
 import { stripSurroundingQuotes } from '../text/quotes.ts';
-import type { ReportError } from '../text/tree.ts';
-import { type ConfigReporter, splitOnCommasAndLines, type TextPart, type Tree } from '../text/tree.ts';
+import type { ConfigReporter, ReportError } from '../text/reporter.ts';
+import { splitOnCommasAndLines, type TextPart, type Tree } from '../text/tree.ts';
 import { quoteUserValue } from '../text/words.ts';
 
 /** Matches the URL schemes that skopeo, Helm, pod status and the ECR login put before an image. */

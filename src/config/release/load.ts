@@ -13,12 +13,11 @@ import {
 import type { Spec } from '../../model/spec.ts';
 import { isSafePodProxyPath } from '../../util/pod-path.ts';
 import { LOAD_KEYS } from '../inputs/config-file-shape.ts';
-import { hasMisspeltKey } from '../metrics/metric-fields.ts';
-import { reportUnknownKeys } from '../metrics/metrics.ts';
 import { API_SERVER_CONSUMED_HEADER } from '../providers/prometheus.ts';
 import { sendsCredentialsUnencrypted } from '../providers/prometheus-address.ts';
 import { readHeadersInput } from '../providers/prometheus-headers.ts';
 import { MS_PER_SECOND } from '../text/durations.ts';
+import { hasMisspeltKey, reportUnknownKeys } from '../text/entry-keys.ts';
 import {
   type ConfigReader,
   getScalarField,

@@ -11,9 +11,10 @@ import {
   readChoiceInput,
   readDurationInput,
 } from '../text/fields.ts';
-import { type ReportError, splitOnCommasAndLines, type TextPart, type Tree } from '../text/tree.ts';
+import type { ReportError } from '../text/reporter.ts';
+import { splitOnCommasAndLines, type TextPart, type Tree } from '../text/tree.ts';
 import { findClosestName, formatBacktickList, quoteUserValue } from '../text/words.ts';
-import { formatWeightInput, parseWeightInput } from './steps.ts';
+import { formatWeightInput, parseWeightInput } from './weights.ts';
 
 /** Parses the inputs for approvals, pauses, cancellation and recovery. */
 export const readRolloutPolicy = (reader: ConfigReader): RolloutPolicy => {

@@ -3,7 +3,8 @@ import type { ProviderKind } from '../../model/provider-kind.ts';
 import type { RouteChoice } from '../../model/spec.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { findObjectNameProblem } from '../text/names.ts';
-import { type ReportError, splitOnCommasAndLines, type TextPart, type Tree } from '../text/tree.ts';
+import type { ReportError } from '../text/reporter.ts';
+import { splitOnCommasAndLines, type TextPart, type Tree } from '../text/tree.ts';
 import { findClosestName, formatBacktickList, quoteUserValue } from '../text/words.ts';
 
 /** The route kinds, presets and metrics providers that the adapters support, as needed to validate the inputs. */

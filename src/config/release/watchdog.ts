@@ -1,13 +1,7 @@
 import type { WatchdogSpec } from '../../model/spec.ts';
 import { findImageProblem } from '../hints/image.ts';
-import {
-  type ConfigReader,
-  getScalarInput,
-  locateInput,
-  readDurationInput,
-  readObjectNameInput,
-  rejectInputIfSet,
-} from '../text/fields.ts';
+import { type ConfigReader, getScalarInput, locateInput, readDurationInput, rejectInputIfSet } from '../text/fields.ts';
+import { readObjectNameInput } from '../text/object-names.ts';
 import { quoteUserValue } from '../text/words.ts';
 
 const DIGEST_SUFFIX = /@sha256:[0-9a-f]{64}$/;

@@ -1,6 +1,6 @@
 import type { InputName } from '../inputs/inputs.ts';
 import { NOTIFIER_INPUTS, type NotifierInput } from '../inputs/notifier-inputs.ts';
-import { parseHeaderLines } from '../providers/prometheus-headers.ts';
+import { parseHeaderLines } from '../providers/header-formats.ts';
 import {
   findAssignedCredentials,
   findCredentialsInText,

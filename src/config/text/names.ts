@@ -1,4 +1,5 @@
-import type { ReportError, Tree } from './tree.ts';
+import type { ReportError } from './reporter.ts';
+import type { Tree } from './tree.ts';
 import { describeUnexpandedVariable, quoteUserValue } from './words.ts';
 
 const DNS_LABEL = /^[a-z0-9](?:[-a-z0-9]{0,61}[a-z0-9])?$/;

@@ -11,7 +11,6 @@ import {
   Scalar,
   type YAMLError,
 } from 'yaml';
-import type { RuleId } from '../../findings/catalog/index.ts';
 import type { Position } from '../../findings/finding.ts';
 import { type ConfigFinding, createConfigFinding, getInputPosition } from '../../findings/position.ts';
 import { explainCommonYamlMistake } from '../../kube/manifests/syntax-errors.ts';
@@ -64,35 +63,6 @@ export interface YamlMapEntry {
   readonly place: SourcePosition;
   readonly value: Tree;
 }
-
-/**
- * Records one configuration error, after which parsing continues. If `rule` is omitted, the default from
- * `withDefaultRule` applies.
- */
-export type ReportError = (place: SourcePosition, message: string, rule?: RuleId) => void;
-
-export type ReportWarning = (rule: RuleId, message: string) => void;
-
-export type RuleWarning = readonly [rule: RuleId, message: string];
-
-export interface ConfigReporter {
-  readonly report: ReportError;
-  readonly warn: ReportWarning;
-  /**
-   * Reports a metric that is valid but would let a bad version pass. This is an error for a release, and only a warning
-   * for `command: rollback`.
-   */
-  readonly reportIneffectiveGate: (rule: RuleId, place: SourcePosition, message: string) => void;
-  /** Returns true if a type error was already reported at this key path. */
-  readonly hasTypeError: (path: string) => boolean;
-}
-
-/** Returns a copy of the reporter that uses `rule` for errors reported without a rule id. */
-export const withDefaultRule = <Reporter extends ConfigReporter>(rule: RuleId, reporter: Reporter): Reporter => ({
-  ...reporter,
-  report: (place: SourcePosition, message: string, explicitRule: RuleId = rule) =>
-    reporter.report(place, message, explicitRule),
-});
 
 /** One line or comma-separated item of an input's value, with its position. */
 export interface TextPart {

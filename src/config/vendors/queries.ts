@@ -12,7 +12,8 @@ import {
 import { type ConfiguredMetric, PLACEHOLDERS } from '../../model/spec.ts';
 import type { MetricFields } from '../metrics/metric-fields.ts';
 import { hasPerVersionPlaceholder } from '../metrics/syntax.ts';
-import { findMapEntry, type MapTree, type ReportWarning, type RuleWarning } from '../text/tree.ts';
+import type { ReportWarning, RuleWarning } from '../text/reporter.ts';
+import { findMapEntry, type MapTree } from '../text/tree.ts';
 import { quoteUserValue, suggestClosestName } from '../text/words.ts';
 import type { ParsedVendorConfig } from './vendor.ts';
 

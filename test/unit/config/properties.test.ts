@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { COMMANDS, isControlCommand } from '../../../src/config/inputs/commands.ts';
 import { INPUTS } from '../../../src/config/inputs/inputs.ts';
 import { parseConfigToSpec, type RawConfigText } from '../../../src/config/read.ts';
-import { formatWeightInput } from '../../../src/config/release/steps.ts';
+import { formatWeightInput } from '../../../src/config/release/weights.ts';
 import { listInputSecrets } from '../../../src/config/secrets/secrets.ts';
 import { formatDurationInput, parseDuration } from '../../../src/config/text/durations.ts';
 import { formatFindingWithPosition } from '../../../src/findings/position.ts';

@@ -1,0 +1,43 @@
+// Warns about `every` and `failure-limit` values that do not fit the length of the steps.
+
+import type { ConfiguredMetric } from '../../model/spec.ts';
+import type { Ms } from '../../util/units.ts';
+import { formatDurationInput } from '../text/durations.ts';
+import type { ConfigReporter, ReportWarning } from '../text/reporter.ts';
+import { quoteUserValue } from '../text/words.ts';
+
+/**
+ * Warns if a metric's `every` is longer than a step's interval, because that step could then pass without a
+ * measurement.
+ */
+export const warnOfInfrequentMeasurements = (
+  metrics: readonly ConfiguredMetric[],
+  intervalMs: Ms,
+  warn: ConfigReporter['warn'],
+): void => {
+  for (const metric of metrics) {
+    if (metric.kind !== 'measured' || metric.store !== undefined || metric.everyMs <= intervalMs) continue;
+    const [every, interval] = [formatDurationInput(metric.everyMs), formatDurationInput(intervalMs)];
+    warn(
+      'metric-interval-too-long',
+      `Metric ${quoteUserValue(metric.name)} is measured every \`${every}\`, but a step lasts only \`${interval}\``,
+    );
+  }
+};
+
+/** `failure-limit` resets at each step, so it can never be exceeded if no step has more measurements than that. */
+export const warnOfUnreachableFailureLimit = (
+  metrics: readonly ConfiguredMetric[],
+  longestStepMs: Ms,
+  warn: ReportWarning,
+): void => {
+  for (const metric of metrics) {
+    if (metric.kind !== 'measured' || metric.store !== undefined || metric.dryRun) continue;
+    const maxMeasurements = Math.floor(longestStepMs / metric.everyMs) + 1;
+    if (metric.failureLimit < maxMeasurements) continue;
+    warn(
+      'failure-limit-unreachable',
+      `Metric ${quoteUserValue(metric.name)} may never fail. \`failure-limit: ${metric.failureLimit}\` resets at each step, and a \`${formatDurationInput(longestStepMs)}\` step only has time for ${maxMeasurements === 1 ? 'one measurement' : `${maxMeasurements} measurements`}. Use \`failed-checks: ${metric.failureLimit + 1}\` instead, which holds the step while a measurement fails`,
+    );
+  }
+};

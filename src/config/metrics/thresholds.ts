@@ -1,0 +1,191 @@
+// Reads a metric's thresholds: `min`, `max`, `max-increase`, `max-decrease`, `ceiling`, `floor` and `slo`.
+
+import type { CountedSpec, MeasuredSpec } from '../../model/spec.ts';
+import { evaluateConstantExpression } from '../../promql/arithmetic.ts';
+import { isBinaryOperation, parsePromql } from '../../promql/expression.ts';
+import { parseDuration } from '../text/durations.ts';
+import {
+  computeMaxBurnRate,
+  computeSloErrorRateCeiling,
+  describeInvalidDecrease,
+  describeInvalidIncrease,
+  describeInvalidRatio,
+  describeInvalidSlo,
+  formatPercentage,
+  isRatio,
+  parsePercentage,
+} from '../text/ratios.ts';
+import { findMapEntry } from '../text/tree.ts';
+import { formatBacktickList, quoteUserValue } from '../text/words.ts';
+import type { MetricFields } from './metric-fields.ts';
+import { reportAmbiguousUnit } from './threshold-units.ts';
+
+const DEFAULT_EVERY_MS = 10_000;
+const MIN_EVERY_MS = 1_000;
+const THRESHOLD_KEYS = ['min', 'max', 'max-increase', 'max-decrease'];
+
+type QueryThresholds = Pick<
+  MeasuredSpec,
+  'min' | 'max' | 'maxIncrease' | 'maxDecrease' | 'failureLimit' | 'failedChecks' | 'everyMs'
+>;
+
+/** Reads a query's thresholds. Invalid values are reported and replaced by defaults. */
+export const readQueryThresholds = (fields: MetricFields): QueryThresholds => {
+  const { tree, number, report } = fields;
+  const [min, max] = [number('min'), number('max')];
+  if (!THRESHOLD_KEYS.some((key) => findMapEntry(tree, key) !== null))
+    report(
+      tree.place,
+      `A \`query\` metric needs a threshold. Set at least one of ${formatBacktickList(THRESHOLD_KEYS)}${suggestThresholdFromComparison(fields.scalar('query')?.text ?? '')}`,
+    );
+  reportAmbiguousUnit(fields, ['min', 'max']);
+  if (min !== null && max !== null && min > max)
+    report(tree.place, `\`min\` (${min}) is greater than \`max\` (${max})`);
+  if (findMapEntry(tree, 'failure-limit') !== null && findMapEntry(tree, 'failed-checks') !== null)
+    report(
+      fields.placeOf('failed-checks'),
+      '`failure-limit` and `failed-checks` cannot be combined. After a failed measurement, the first lets the rollout advance and the second holds it. Remove one',
+    );
+  return {
+    min,
+    max,
+    maxIncrease: readMaxIncrease(fields),
+    ...readMaxDecrease(fields),
+    failureLimit: number('failure-limit') ?? 0,
+    failedChecks: number('failed-checks'),
+    everyMs: readMeasurementInterval(fields),
+  };
+};
+
+/**
+ * Advises moving a comparison out of the query and into `min` or `max`. Both are suggested, because an alert's
+ * comparison describes failure and a success condition's describes success.
+ */
+const suggestThresholdFromComparison = (query: string): string => {
+  const expression = parsePromql(query) ?? undefined;
+  const limit = isBinaryOperation(expression, '>', '>=', '<', '<=')
+    ? evaluateConstantExpression(expression?.args[1])
+    : null;
+  if (limit === null) return '';
+  const [alertKey, conditionKey] = isBinaryOperation(expression, '>', '>=') ? ['max', 'min'] : ['min', 'max'];
+  return `. Remove the comparison from the query. Set \`${alertKey}: ${limit}\` if it describes a failure, as in an alert, or \`${conditionKey}: ${limit}\` if it describes success`;
+};
+
+const readMeasurementInterval = ({ scalar, report }: MetricFields): number => {
+  const tree = scalar('every');
+  if (tree === null) return DEFAULT_EVERY_MS;
+  const every = parseDuration(tree.text, MIN_EVERY_MS);
+  if (every.ok) return every.value;
+  report(tree.place, every.problem);
+  return DEFAULT_EVERY_MS;
+};
+
+/** Reads `max-increase` as a ratio, so `20%` becomes 0.2. */
+const readMaxIncrease = ({ scalar, report }: MetricFields): number | null => {
+  const tree = scalar('max-increase');
+  if (tree === null) return null;
+  const increase = parsePercentage(tree.text.trim());
+  if (increase === null) report(tree.place, describeInvalidIncrease(tree.text.trim()));
+  return increase;
+};
+
+/** `max-decrease` must be below 100%, because a larger decrease could never fail. */
+const readMaxDecrease = ({ scalar, report }: MetricFields): Pick<MeasuredSpec, 'maxDecrease'> => {
+  const tree = scalar('max-decrease');
+  if (tree === null) return {};
+  const maxDecrease = parsePercentage(tree.text.trim());
+  if (maxDecrease !== null && maxDecrease < 1) return { maxDecrease };
+  report(tree.place, describeInvalidDecrease(tree.text.trim()));
+  return {};
+};
+
+/**
+ * At a burn rate of 14.4, a 30-day error budget is used up in 50 hours: https://sre.google/workbook/alerting-on-slos/
+ */
+const DEFAULT_BURN_RATE = 14.4;
+
+type ErrorRateLimits = Pick<CountedSpec, 'ceiling' | 'floor' | 'slo'>;
+
+/**
+ * Reads the absolute thresholds on the error rate, which apply in addition to the comparison with stable. Invalid
+ * values are reported and become null.
+ */
+export const readErrorRateLimits = (fields: MetricFields): ErrorRateLimits => {
+  const slo = readSlo(fields);
+  const explicitCeiling = readRatioField(fields, 'ceiling');
+  const floor = readRatioField(fields, 'floor');
+  const hasKey = (key: string): boolean => findMapEntry(fields.tree, key) !== null;
+  if (hasKey('slo') && hasKey('ceiling'))
+    fields.report(
+      fields.placeOf('ceiling'),
+      '`slo` and `ceiling` cannot be combined, because `slo` sets the ceiling. Remove one',
+    );
+  if (hasKey('burn-rate') && !hasKey('slo')) fields.report(fields.placeOf('burn-rate'), '`burn-rate` requires `slo`');
+  const ceiling = slo === null ? explicitCeiling : computeSloErrorRateCeiling(slo.objective, slo.burnRate);
+  reportFloorAboveCeiling(fields, ceiling, floor, slo === null ? 'ceiling' : 'slo');
+  return { ceiling, floor, slo };
+};
+
+const reportFloorAboveCeiling = (
+  fields: MetricFields,
+  ceiling: number | null,
+  floor: number | null,
+  name: string,
+): void => {
+  if (ceiling === null || floor === null || floor < ceiling) return;
+  const [floorText, ceilingText] = [formatPercentage(floor), formatPercentage(ceiling)];
+  const ceilingLabel = name === 'slo' ? 'the ceiling derived from `slo`' : '`ceiling`';
+  fields.report(fields.placeOf('floor'), `\`floor\` (${floorText}) must be below ${ceilingLabel} (${ceilingText})`);
+};
+
+/** Reads a ratio above 0 and below 1, written as a number or a percentage. */
+const readRatioField = ({ scalar, report }: MetricFields, key: string): number | null => {
+  const tree = scalar(key);
+  if (tree === null) return null;
+  const text = tree.text.trim();
+  const isText = typeof tree.value === 'string';
+  const value = isText ? parsePercentage(text) : Number(tree.value);
+  if (value !== null && isRatio(value)) return value;
+  const isQuotedNumber = isText && text !== '' && isRatio(Number(text));
+  report(
+    tree.place,
+    isQuotedNumber
+      ? `Expected a number, got the string ${quoteUserValue(text)}. Remove the quotes`
+      : describeInvalidRatio(text),
+  );
+  return null;
+};
+
+const readSlo = ({ scalar, number, placeOf, report }: MetricFields): ErrorRateLimits['slo'] => {
+  const tree = scalar('slo');
+  const burnRate = number('burn-rate') ?? DEFAULT_BURN_RATE;
+  if (tree === null) return null;
+  const objective = parsePercentage(tree.text.trim());
+  if (objective === null || !isRatio(objective)) {
+    report(tree.place, describeInvalidSlo(tree.text.trim()));
+    return null;
+  }
+  const ceiling = computeSloErrorRateCeiling(objective, burnRate);
+  if (isRatio(ceiling)) return { objective, burnRate };
+  report(
+    placeOf('slo'),
+    `An SLO of ${quoteUserValue(tree.text)} with a \`burn-rate\` of ${burnRate} gives a ceiling of ${formatPercentage(ceiling)}, which no error rate can exceed. Set \`burn-rate\` below ${computeMaxBurnRate(objective)}`,
+  );
+  return null;
+};
+
+/**
+ * A latency metric needs `bound` to use `ceiling`, `floor` or `slo`, because they apply to the fraction of requests
+ * that are slower than `bound`.
+ */
+export const reportMissingLatencyBound = ({ tree, report }: MetricFields): void => {
+  if (findMapEntry(tree, 'bound') !== null) return;
+  for (const key of ['ceiling', 'floor', 'slo']) {
+    const entry = findMapEntry(tree, key);
+    if (entry !== null)
+      report(
+        entry.place,
+        `\`${key}\` requires \`bound\` here, because it applies to the share of requests slower than \`bound\``,
+      );
+  }
+};

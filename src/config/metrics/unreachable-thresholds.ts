@@ -1,0 +1,195 @@
+// Finds `min` and `max` thresholds that no version could pass, or that none could fail.
+
+import type { MeasuredSpec, StableCheck } from '../../model/spec.ts';
+import { hasRelativeThreshold } from '../../model/spec.ts';
+import { evaluateConstantExpression, roundOffFloatError } from '../../promql/arithmetic.ts';
+import type { Expression } from '../../promql/expression.ts';
+import { isBinaryOperation, isFunctionCall, parsePromql } from '../../promql/expression.ts';
+import { findUnitByName } from '../hints/numbers.ts';
+import { quoteUserValue } from '../text/words.ts';
+import type { CounterRatio } from './counter-ratios.ts';
+import { getOutcomeThatRaisesRatio, getRatioFullScale, parseCounterRatio } from './counter-ratios.ts';
+import { inferQueryScale } from './query-scale.ts';
+
+type ThresholdedQuery = Pick<
+  MeasuredSpec,
+  'query' | 'min' | 'max' | 'maxIncrease' | 'maxDecrease' | 'unit' | 'onNoData' | 'written'
+>;
+
+export interface UnreachableThreshold {
+  readonly key: 'min' | 'max';
+  readonly message: string;
+  /**
+   * True if the query itself proves that the threshold is wrong. Otherwise the mistake is inferred from metric names or
+   * status codes, and is only a warning.
+   */
+  readonly isCertain: boolean;
+  /** The condition on stable's query result that would confirm the suspected mistake. */
+  readonly confirmedBy?: StableCheck['when'];
+}
+
+/** Detects thresholds that no version could pass, or that none could fail. */
+export const findUnreachableThreshold = (metric: ThresholdedQuery): UnreachableThreshold | null => {
+  const expression = parsePromql(metric.query);
+  if (expression === null) return null;
+  const ratio = parseCounterRatio(expression);
+  const ratioProblem = ratio === null ? null : checkRatioThresholds(metric, ratio);
+  return (
+    ratioProblem ??
+    checkFilteringComparison(metric, stripSetOperatorFilters(expression)) ??
+    checkMillisecondThresholdOnSecondsQuery(metric, expression)
+  );
+};
+
+const checkRatioThresholds = (metric: ThresholdedQuery, ratio: CounterRatio): UnreachableThreshold | null => {
+  const selfDivision = checkSelfDivision(metric, ratio);
+  if (selfDivision !== null) return selfDivision;
+  const fullScale = getRatioFullScale(ratio);
+  if (fullScale === null) return checkThresholdAgainstValueRange(metric, ratio);
+  if (fullScale === 1)
+    return checkPercentThresholdOnRatioQuery(metric) ?? checkSwappedMinAndMax(metric, ratio, fullScale);
+  return (
+    checkThresholdAgainstValueRange(metric, ratio) ??
+    checkSwappedMinAndMax(metric, ratio, fullScale) ??
+    checkRatioThresholdOnPercentQuery(metric, ratio)
+  );
+};
+
+const checkSelfDivision = (
+  { min }: ThresholdedQuery,
+  { isConstant, keptLabel }: CounterRatio,
+): UnreachableThreshold | null => {
+  if (!isConstant && keptLabel === null) return null;
+  let advice = 'Filter only the numerator by status, such as `code!~"5.."`';
+  if (keptLabel !== null) advice = `Remove ${quoteUserValue(keptLabel)} from both \`by (…)\` clauses`;
+  if (keptLabel === 'le') advice += ", and divide by the histogram's `_count`";
+  const message = `The query divides a value by itself, so its result is constant. ${advice}`;
+  return { key: min === null ? 'max' : 'min', message, isCertain: true };
+};
+
+const checkSwappedMinAndMax = (
+  { min, max }: ThresholdedQuery,
+  ratio: CounterRatio,
+  fullScale: number,
+): UnreachableThreshold | null => {
+  const measuredOutcome = getOutcomeThatRaisesRatio(ratio);
+  if (measuredOutcome === 'successes' && min === null && max !== null && max < fullScale) {
+    const message = `The query appears to return a success rate, so a healthy version would fail \`max: ${max}\`. Use \`min: ${max}\``;
+    return { key: 'max', message, isCertain: false, confirmedBy: { above: Math.max(max, fullScale / 2), upTo: null } };
+  }
+  if (measuredOutcome !== 'failures' || max !== null || min === null || min <= 0 || min > fullScale) return null;
+  const message = `The query appears to return an error rate, so a healthy version would fail \`min: ${min}\`. Use \`max: ${roundOffFloatError(Math.min(min, fullScale - min))}\``;
+  return { key: 'min', message, isCertain: false, confirmedBy: { above: -1, upTo: Math.min(min, fullScale) / 2 } };
+};
+
+const checkRatioThresholdOnPercentQuery = (
+  { min, unit, written }: ThresholdedQuery,
+  ratio: CounterRatio,
+): UnreachableThreshold | null => {
+  const isExplicit = written?.min !== undefined || findUnitByName(unit)?.name === 'percent';
+  if (getOutcomeThatRaisesRatio(ratio) !== 'successes' || min === null || min <= 0 || min >= 1 || isExplicit)
+    return null;
+  const message = `The query returns a percentage, so \`min: ${min}\` would accept a 99% error rate. Use \`min: ${roundOffFloatError(min * 100)}\`, or set \`unit: percent\` to keep the threshold`;
+  return { key: 'min', message, isCertain: false, confirmedBy: { above: min * 100, upTo: null } };
+};
+
+/**
+ * Detects a percentage threshold on a query that returns a ratio. `sum(rate(r{code=~"5.."}[1m])) / sum(rate(r[1m]))`
+ * never exceeds 1, but Flagger's built-in queries return percentages.
+ */
+const checkPercentThresholdOnRatioQuery = (metric: ThresholdedQuery): UnreachableThreshold | null => {
+  const { min, max } = metric;
+  if (min !== null && min > 1) return buildPercentThresholdProblem('min', min);
+  const hasOnlyMax = min === null && !hasRelativeThreshold(metric);
+  if (hasOnlyMax && max !== null && max >= 1) return buildPercentThresholdProblem('max', max);
+  return null;
+};
+
+const buildPercentThresholdProblem = (key: 'min' | 'max', limit: number): UnreachableThreshold => {
+  const effect = key === 'min' ? 'no version can pass' : 'no version can fail';
+  const suggestion = limit < 100 ? `use \`${key}: ${roundOffFloatError(limit / 100)}\` or ` : '';
+  const message = `The query returns a ratio from 0 to 1, so with \`${key}: ${limit}\` ${effect}. To fix it, ${suggestion}multiply the query by 100`;
+  return { key, message, isCertain: true };
+};
+
+/**
+ * Detects thresholds that the query's range of values always or never meets. For example, `1 - successes / all * 100`
+ * ranges from -99 to 1.
+ */
+const checkThresholdAgainstValueRange = (
+  metric: ThresholdedQuery,
+  ratio: CounterRatio,
+): UnreachableThreshold | null => {
+  const { min, max } = metric;
+  const { valueRange } = ratio;
+  if (!valueRange.every(Number.isFinite) || (min ?? max) === null) return null;
+  const [minValue, maxValue] = [Math.min(...valueRange), Math.max(...valueRange)];
+  const [lower, upper] = [min ?? Number.NEGATIVE_INFINITY, max ?? Number.POSITIVE_INFINITY];
+  const passesAlways = !hasRelativeThreshold(metric) && lower <= minValue && maxValue <= upper;
+  if (!passesAlways && maxValue >= lower && minValue <= upper) return null;
+  const key = max === null || maxValue < lower ? 'min' : 'max';
+  const message = `The query returns values from ${minValue} to ${maxValue}, so with \`${key}: ${key === 'min' ? min : max}\` no version can ${passesAlways ? 'fail' : 'pass'}. Check the threshold and the parentheses. An error percentage is \`(1 - successes / all) * 100\``;
+  // An unreachable threshold on a plain percentage is only a warning, because `max: 100` is a way to report a value
+  // without gating on it.
+  return { key, message, isCertain: getRatioFullScale(ratio) === null };
+};
+
+/** Returns the left operand of `A and B` or `A unless B`, because the result only has values from `A`. */
+const stripSetOperatorFilters = (expression: Expression): Expression => {
+  const [left] = expression.args;
+  return left !== undefined && isBinaryOperation(expression, 'and', 'unless')
+    ? stripSetOperatorFilters(left)
+    : expression;
+};
+
+const FLIPPED_COMPARISONS: Readonly<Record<string, string>> = { '>': '<', '>=': '<=', '<': '>', '<=': '>=' };
+
+/**
+ * Detects an alert-style query whose comparison filters out all healthy values, so that a healthy version would have no
+ * data.
+ */
+const checkFilteringComparison = (
+  { min, max, onNoData }: ThresholdedQuery,
+  expression: Expression,
+): UnreachableThreshold | null => {
+  if (onNoData === 'ignore' || expression.kind !== 'binary' || expression.isBool) return null;
+  const [leftConstant = null, rightConstant = null] = expression.args.map(evaluateConstantExpression);
+  const [operator, comparedValue] =
+    rightConstant === null
+      ? [FLIPPED_COMPARISONS[expression.operator], leftConstant]
+      : [expression.operator, rightConstant];
+  if (comparedValue === null) return null;
+  const isAbove = (operator === '>' || operator === '>=') && max !== null && comparedValue >= max;
+  const isBelow = (operator === '<' || operator === '<=') && min !== null && comparedValue <= min;
+  if (!isAbove && !isBelow) return null;
+  const [key, limit] = isAbove ? (['max', max] as const) : (['min', min] as const);
+  const letsLimitThrough = comparedValue === limit && operator?.endsWith('=') === true;
+  // `errors >= 0` with `max: 0` is valid, because the healthy value 0 still passes the comparison.
+  if (letsLimitThrough && comparedValue === 0) return null;
+  const message = `The comparison with ${comparedValue} filters out healthy values, so a healthy version has no data. Remove it from the query and rely on \`${key}\``;
+  return { key, message, isCertain: !letsLimitThrough };
+};
+
+/**
+ * A latency threshold of this many seconds was probably meant as milliseconds, which Flagger uses. Request histograms
+ * rarely have such a large bucket.
+ */
+const IMPLAUSIBLE_LATENCY_SECONDS = 100;
+
+const checkMillisecondThresholdOnSecondsQuery = (
+  { query, min, max, unit, written }: ThresholdedQuery,
+  expression: Expression,
+): UnreachableThreshold | null => {
+  const [key, limit] = max === null ? (['min', min] as const) : (['max', max] as const);
+  if (limit === null || limit < 1 || inferQueryScale(query, 'time')?.factor !== 1) return null;
+  const seconds = roundOffFloatError(limit / 1000);
+  if (findUnitByName(unit)?.name === 'milliseconds' && (written?.[key] === undefined || unit === 'milliseconds')) {
+    const message = `The query appears to return seconds, but \`unit\` is ${quoteUserValue(unit ?? '')}. Use \`${key}: ${seconds}\` with \`unit: s\`, or multiply the query by 1000`;
+    return { key, message, isCertain: false, confirmedBy: { above: 0, upTo: seconds } };
+  }
+  const hasNoUnit = unit === null && written === undefined && key === 'max';
+  if (!hasNoUnit || !isFunctionCall(expression, 'histogram_quantile') || limit < IMPLAUSIBLE_LATENCY_SECONDS)
+    return null;
+  const message = `The query returns seconds. For ${limit} ms, use \`max: ${seconds}\`. Otherwise set \`unit: s\``;
+  return { key, message, isCertain: false };
+};

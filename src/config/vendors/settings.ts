@@ -1,0 +1,86 @@
+// Reads `store-settings`, whose valid names depend on the metrics provider.
+
+import type { ProviderKind } from '../../model/provider-kind.ts';
+import type { ProviderSpec } from '../../model/providers-spec.ts';
+import type { Ms } from '../../util/units.ts';
+import { formatDurationInput, MS_PER_HOUR, MS_PER_MINUTE, parseDuration } from '../text/durations.ts';
+import type { ConfigReader } from '../text/fields.ts';
+import { getScalarInput, locateInput } from '../text/fields.ts';
+import { stripSurroundingQuotes } from '../text/quotes.ts';
+import { formatBacktickList, suggestClosestName } from '../text/words.ts';
+
+const SETTINGS_INPUT = 'store-settings';
+const MAX_BUCKET_MS: Ms = 300_000;
+
+type ReportMessage = (message: string) => void;
+
+/**
+ * Parses `store-settings`, with one setting on each line or separated by commas. Messages never quote the values, which
+ * may hold an API key.
+ */
+const parseSettingPairs = (
+  text: string,
+  validNames: readonly string[],
+  report: ReportMessage,
+): ReadonlyMap<string, string> => {
+  const pairs = new Map<string, string>();
+  const cleanedText = text
+    .replace(/(?:^|\s)#.*$/gm, '')
+    .trim()
+    .replace(/^\{(.*)\}$/s, '$1');
+  const entries = cleanedText.split(/\n|,(?=\s*"?[a-z]+(?:":|:\s|=))/).filter((line) => line.trim() !== '');
+  for (const [index, entry] of entries.entries()) {
+    const [, name = '', value = ''] = /^\s*(?:- )?"?([A-Za-z_-]{1,20})"?\s*[:=](.*)$/s.exec(entry) ?? [];
+    if (name === '')
+      report(`Entry ${index + 1} is not in the form \`name: value\`. Valid names: ${formatBacktickList(validNames)}`);
+    else if (!validNames.includes(name)) report(`Unknown setting \`${name}\`${suggestClosestName(name, validNames)}`);
+    else if (pairs.has(name)) report(`\`${name}\` is set twice`);
+    else pairs.set(name, stripSurroundingQuotes(value.trim()));
+  }
+  return pairs;
+};
+
+/** Reads `store-settings`. Missing and invalid settings fall back to the vendor's defaults. */
+export const readVendorSettings = (
+  reader: ConfigReader,
+  kind: ProviderKind,
+): Pick<ProviderSpec, 'settings' | 'bucketMs' | 'delayMs'> => {
+  const tree = getScalarInput(reader, SETTINGS_INPUT);
+  const report: ReportMessage = (message) => reader.report(locateInput(reader, SETTINGS_INPUT), message);
+  const userSettings = parseSettingPairs(tree?.text ?? '', [...Object.keys(kind.settings), 'bucket', 'delay'], report);
+  const settings = Object.entries(kind.settings).map(([name, { form, example, default: defaultValue }]) => {
+    const value = userSettings.get(name);
+    const exampleHint = `a line such as \`${name}: ${example}\``;
+    if (value !== undefined && form.test(value)) return [name, value];
+    if (value !== undefined)
+      report(`\`${name}\` ${value === '' ? 'is empty' : `is not valid for ${kind.title}`}. Use ${exampleHint}`);
+    else if (defaultValue === undefined)
+      report(`${kind.title} requires \`${name}\`. Add ${exampleHint} to \`${SETTINGS_INPUT}\``);
+    return [name, defaultValue ?? example];
+  });
+  const readDurationSetting = (name: string, defaultValue: Ms, minMs: Ms, maxMs: Ms): Ms => {
+    const text = userSettings.get(name);
+    const result = text === undefined ? null : parseDuration(text, minMs, maxMs);
+    if (result?.ok === false)
+      report(
+        `\`${name}\` must be a duration from \`${formatDurationInput(minMs)}\` to \`${formatDurationInput(maxMs)}\`. The default is \`${formatDurationInput(defaultValue)}\``,
+      );
+    return result?.ok === true ? result.value : defaultValue;
+  };
+  const bucketMs = readDurationSetting('bucket', kind.bucketMs, kind.finestMs, MAX_BUCKET_MS);
+  // A bucket must divide an hour evenly, because some metrics providers align buckets to the hour and others to the
+  // Unix epoch.
+  if (bucketMs % kind.finestMs !== 0 || MS_PER_HOUR % bucketMs !== 0)
+    report(
+      `\`bucket\` must be a multiple of \`${formatDurationInput(kind.finestMs)}\` that divides an hour evenly, such as \`${formatDurationInput(kind.bucketMs)}\``,
+    );
+  else if (kind.shortBucketsMs?.includes(bucketMs) === false && bucketMs % MS_PER_MINUTE !== 0)
+    report(
+      `${kind.title} does not support this \`bucket\`. Use whole minutes, or one of ${formatBacktickList(kind.shortBucketsMs.map((ms) => `${ms / 1000}s`))}`,
+    );
+  return {
+    settings: Object.fromEntries(settings),
+    bucketMs,
+    delayMs: readDurationSetting('delay', kind.delayMs, 1_000, MS_PER_HOUR),
+  };
+};
