@@ -99,7 +99,7 @@ const mergeConfigLayers = (tree: MapTree, text: string, inputs: InputTexts): Con
 
   const environmentName = getRequestedEnvironment(inputs);
   const environments = readEnvironmentOverrides(tree, environmentName);
-  const environmentLayer = environments.chosen ?? [];
+  const environmentLayer = environments.selectedEntries ?? [];
   let entries = applyOverrides(topLevel, environmentLayer, text);
 
   const services = readServicesSection(
@@ -117,7 +117,7 @@ const mergeConfigLayers = (tree: MapTree, text: string, inputs: InputTexts): Con
 
   const allowlist = parseAllowedConfigKeys(inputs['config-keys']);
   const writtenEntries = [...topLevel, ...environmentLayer, ...serviceLayer, ...serviceEnvironmentLayer];
-  const isSelectionInvalid = environments.chosen === null || (deployment === '' && selectionIssues.length > 0);
+  const isSelectionInvalid = environments.selectedEntries === null || (deployment === '' && selectionIssues.length > 0);
   return {
     tree: isSelectionInvalid ? null : { ...tree, entries: entries.filter(({ key }) => allowlist.keys.includes(key)) },
     issues: [

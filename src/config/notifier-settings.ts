@@ -31,7 +31,10 @@ const parseSlackMentions = (text: string): string | null => {
  * secret.
  */
 const NOTIFIER_VALUE_PARSERS: Readonly<
-  Record<Exclude<NotifierInput['form'], 'headers'>, readonly [read: (text: string) => string | null, expected: string]>
+  Record<
+    Exclude<NotifierInput['form'], 'headers'>,
+    readonly [parse: (text: string) => string | null, errorMessage: string]
+  >
 > = {
   address: [
     (text) => (/^https?:\/\/[^\s/]\S*$/i.test(text) && URL.canParse(text) ? text : null),

@@ -158,7 +158,7 @@ const withOtherEnvironmentIssues = (
   const knownIssues = getConfigIssues(result);
   const otherFindings = checkOtherEnvironments(
     text,
-    { command: getParsedCommand(result), known: knownIssues },
+    { command: getParsedCommand(result), knownIssues },
     validatePartialConfig,
   );
 

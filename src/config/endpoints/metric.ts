@@ -86,10 +86,10 @@ const INCOMPATIBLE_KEYS: Readonly<Record<string, readonly string[]>> = {
 
 /** Reads a metric's `url` or `external` source. Returns null if the metric has neither key. */
 export const readMetricEndpoint = (fields: MetricFields): MetricEndpoint | null => {
-  const { tree, report, placeOf } = fields;
+  const { tree, report, locateKey } = fields;
   const sourceKey = hasKey(tree, 'external') ? 'external' : 'url';
   if (sourceKey === 'url' && hasKey(tree, 'labels'))
-    report(placeOf('labels'), '`labels` is only valid with `external`');
+    report(locateKey('labels'), '`labels` is only valid with `external`');
   if (!isEndpointMetric(tree)) return null;
   const usageHint =
     sourceKey === 'url'
@@ -120,7 +120,7 @@ const usesPlaceholder = (text: string, names: readonly string[]): boolean =>
 export const attachMetricEndpoint = (
   metric: ConfiguredMetric,
   endpoint: MetricEndpoint,
-  { tree, placeOf }: MetricFields,
+  { tree, locateKey }: MetricFields,
   { reportIneffectiveGate, warn }: ConfigReporter,
 ): ConfiguredMetric => {
   const urlOrLabels = endpoint.kind === 'web' ? endpoint.url : endpoint.labels;
@@ -135,7 +135,7 @@ export const attachMetricEndpoint = (
   if (metric.kind === 'counted' && usesPlaceholder(urlOrLabels, ['window']))
     reportIneffectiveGate(
       'endpoint-window-as-total',
-      placeOf('url'),
+      locateKey('url'),
       '`requests` and `failures` must be cumulative counters. Use `query` for a value over `{{window}}`',
     );
   if (

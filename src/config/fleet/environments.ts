@@ -20,7 +20,7 @@ export interface EnvironmentSelection {
    * The overrides of the selected environment, or an empty list if none is selected. Null if the selected environment
    * does not exist, which is reported.
    */
-  readonly chosen: readonly YamlMapEntry[] | null;
+  readonly selectedEntries: readonly YamlMapEntry[] | null;
   readonly issues: readonly ConfigFinding[];
 }
 
@@ -71,19 +71,19 @@ const checkEnvironmentsShape = (tree: Tree): readonly ConfigFinding[] => {
  */
 export const readEnvironmentOverrides = (file: MapTree, name: string): EnvironmentSelection => {
   const tree = findMapEntry(file, ENVIRONMENTS_KEY)?.value;
-  if (tree === undefined) return { all: [], chosen: [], issues: [] };
+  if (tree === undefined) return { all: [], selectedEntries: [], issues: [] };
   const issues = checkEnvironmentsShape(tree);
   const environments = tree.kind === 'map' ? tree.entries.slice(0, MAX_ENVIRONMENTS).map(toNamedOverrides) : [];
-  if (name === '') return { all: environments, chosen: [], issues };
+  if (name === '') return { all: environments, selectedEntries: [], issues };
   const selected = environments.find((environment) => isSameEnvironmentName(environment.name, name));
-  if (selected !== undefined) return { all: environments, chosen: selected.entries, issues };
+  if (selected !== undefined) return { all: environments, selectedEntries: selected.entries, issues };
   // An `environments` key without entries has already been reported.
-  if (environments.length === 0) return { all: environments, chosen: null, issues };
+  if (environments.length === 0) return { all: environments, selectedEntries: null, issues };
   const knownNames = environments.map((environment) => environment.name);
   const message = `\`${file.place.file}\` has no environment ${quoteUserValue(name)}${suggestClosestName(name, knownNames)}`;
   return {
     all: environments,
-    chosen: null,
+    selectedEntries: null,
     issues: [...issues, buildInvalidEnvironmentFinding(getInputPosition('environment'), message)],
   };
 };

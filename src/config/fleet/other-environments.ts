@@ -92,12 +92,12 @@ const checkConfigVariant = (
 };
 
 /**
- * Finds errors in the config file's other environments and services, excluding those in `known`. They block `run` and
+ * Finds errors in the config file's other environments and services, excluding those in `knownIssues`. They block `run` and
  * `plan`, and are only warnings for other commands.
  */
 export const checkOtherEnvironments = (
   { inputs, file: rawFile }: RawConfig,
-  { command, known }: { readonly command: CommandChoice; readonly known: readonly ConfigFinding[] },
+  { command, knownIssues }: { readonly command: CommandChoice; readonly knownIssues: readonly ConfigFinding[] },
   validate: PartialConfigValidator,
 ): { readonly issues: readonly ConfigFinding[]; readonly warnings: readonly Finding[] } => {
   if (rawFile === null || ![ENVIRONMENTS_KEY, SERVICES_KEY].some((key) => rawFile.text.includes(key)))
@@ -108,7 +108,7 @@ export const checkOtherEnvironments = (
   const issues: ConfigFinding[] = [];
   for (const variant of listConfigVariants(fileResult, inputs).filter(({ label }) => label !== '')) {
     const newIssues = checkConfigVariant(variant, inputs, file, validate).filter(
-      (issue) => !hasIssueAtSamePosition(issue, [...known, ...issues]),
+      (issue) => !hasIssueAtSamePosition(issue, [...knownIssues, ...issues]),
     );
     issues.push(...newIssues.map((issue) => ({ ...issue, message: `In ${variant.label}: ${issue.message}` })));
   }

@@ -18,7 +18,7 @@ export interface CounterRatio {
   /** True if the numerator and denominator select the same series. */
   readonly isConstant: boolean;
   /** Set if `by (…)` groups by the same label that filters the numerator, so that each group is divided by itself. */
-  readonly keptLabel: string | null;
+  readonly groupedFilterLabel: string | null;
 }
 
 /**
@@ -58,17 +58,17 @@ export const getOutcomeThatRaisesRatio = ({
  */
 const parseNoDataGuard = (
   expression: Expression,
-): { readonly of: Expression; readonly value: number | null } | null => {
+): { readonly operand: Expression; readonly value: number | null } | null => {
   const [operand, right] = expression.args;
   const number = evaluateConstantExpression(right);
   if (expression.kind !== 'binary' || expression.isBool || operand === undefined || number === null) return null;
-  if (expression.operator === 'or') return { of: operand, value: number };
-  return expression.operator === '>' && number === 0 ? { of: operand, value: null } : null;
+  if (expression.operator === 'or') return { operand, value: number };
+  return expression.operator === '>' && number === 0 ? { operand, value: null } : null;
 };
 
 const parseGuardedRatio = (expression: Expression): CounterRatio | null => {
   const guard = parseNoDataGuard(expression);
-  const ratio = parseCounterRatio(guard?.of ?? null);
+  const ratio = parseCounterRatio(guard?.operand ?? null);
   if (ratio === null || guard?.value == null) return ratio;
   return Math.min(...ratio.valueRange) <= guard.value && guard.value <= Math.max(...ratio.valueRange) ? ratio : null;
 };
@@ -142,16 +142,16 @@ const parseCounterDivision = ({ args }: Expression): CounterRatio | null => {
   const [outcome = null, ...otherOutcomes] = new Set(
     numeratorMatchers.flatMap((matcher) => classifyStatusMatcher(matcher) ?? []),
   );
-  const selects = otherOutcomes.length === 0 ? outcome : null;
+  const numeratorOutcome = otherOutcomes.length === 0 ? outcome : null;
   const groupedLabel = findFilterLabelInGrouping(numerator, numeratorMatchers);
   // Grouping by a failure status is not reported. Such a group only exists while there are failures, so its presence is
   // still a signal.
-  const keptLabel = selects === 'successes' || groupedLabel === 'le' ? groupedLabel : null;
+  const groupedFilterLabel = numeratorOutcome === 'successes' || groupedLabel === 'le' ? groupedLabel : null;
   return {
     valueRange: [0, numerator.factor / denominator.factor],
-    numeratorOutcome: selects,
+    numeratorOutcome,
     isConstant: numeratorMatchers.length === 0,
-    keptLabel,
+    groupedFilterLabel,
   };
 };
 

@@ -15,7 +15,7 @@ export interface MetricFields {
   readonly scalar: (key: string) => ScalarTree | null;
   readonly number: (key: string) => number | null;
   /** Returns the position at which to report an error about a key. */
-  readonly placeOf: (key: string) => SourcePosition;
+  readonly locateKey: (key: string) => SourcePosition;
   readonly report: ReportError;
   /** The metrics provider whose query language the metric uses. Unset for PromQL. */
   readonly store?: ProviderKind | undefined;
@@ -41,7 +41,7 @@ export const createMetricFields = (
       const value = scalar(key)?.value;
       return typeof value === 'number' ? value : null;
     },
-    placeOf: (key) => findMapEntry(tree, key)?.place ?? tree.place,
+    locateKey: (key) => findMapEntry(tree, key)?.place ?? tree.place,
     report,
   };
 };

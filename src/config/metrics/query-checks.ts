@@ -47,14 +47,14 @@ const findMetricProblems = (metric: ConfiguredMetric): readonly MetricProblem[] 
  */
 export const applyQuerySanityChecks = (
   metric: ConfiguredMetric,
-  { placeOf }: MetricFields,
+  { locateKey }: MetricFields,
   reporter: ConfigReporter,
 ): ConfiguredMetric => {
   const warn: ReportWarning = (rule, message) => reporter.warn(rule, `Metric ${quoteUserValue(metric.name)}${message}`);
   const problems = findMetricProblems(metric);
   const isError = ({ isCertain }: MetricProblem): boolean => isCertain && !metric.dryRun;
   for (const { rule, key, message } of problems.filter(isError))
-    reporter.reportIneffectiveGate(rule, placeOf(key), message);
+    reporter.reportIneffectiveGate(rule, locateKey(key), message);
   const warnings = new Map(problems.filter((problem) => !isError(problem)).map(({ rule, message }) => [message, rule]));
   for (const [message, rule] of warnings) warn(rule, `: ${message}`);
   // A query that does not select by version is only a warning. Direct scraping separates the versions anyway, and other

@@ -34,7 +34,7 @@ const buildLabelMatcherRegex = (rest: string): RegExp =>
  * Patterns for common PromQL syntax mistakes, each with a hint. Label matchers only have four operators, and their
  * values are always strings: https://prometheus.io/docs/prometheus/latest/querying/basics/#instant-vector-selectors
  */
-const SYNTAX_HINTS: readonly (readonly [found: RegExp, hint: (parts: readonly string[]) => string])[] = [
+const SYNTAX_HINTS: readonly (readonly [pattern: RegExp, hint: (parts: readonly string[]) => string])[] = [
   [
     // Matches template variables of other tools, such as prometheus-adapter's `<<.LabelMatchers>>`:
     // https://github.com/kubernetes-sigs/prometheus-adapter/issues/300

@@ -43,7 +43,7 @@ export const reportAmbiguousUnit = (fields: MetricFields, keys: readonly string[
   const threshold = listThresholdsWithUnits(fields, keys).find(({ queryUnit }) => queryUnit === null);
   if (threshold === undefined) return;
   fields.report(
-    { ...fields.placeOf(threshold.key), path: appendKeyPath(fields.tree.place.path, 'unit') },
+    { ...fields.locateKey(threshold.key), path: appendKeyPath(fields.tree.place.path, 'unit') },
     `Cannot convert ${quoteUserValue(threshold.text)}, because the query's unit is unknown. Set ${formatUnitChoices(threshold)}, or use a plain number`,
   );
 };

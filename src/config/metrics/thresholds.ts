@@ -43,7 +43,7 @@ export const readQueryThresholds = (fields: MetricFields): QueryThresholds => {
     report(tree.place, `\`min\` (${min}) is greater than \`max\` (${max})`);
   if (findMapEntry(tree, 'failure-limit') !== null && findMapEntry(tree, 'failed-checks') !== null)
     report(
-      fields.placeOf('failed-checks'),
+      fields.locateKey('failed-checks'),
       '`failure-limit` and `failed-checks` cannot be combined. After a failed measurement, the first lets the rollout advance and the second holds it. Remove one',
     );
   return {
@@ -117,10 +117,10 @@ export const readErrorRateLimits = (fields: MetricFields): ErrorRateLimits => {
   const hasKey = (key: string): boolean => findMapEntry(fields.tree, key) !== null;
   if (hasKey('slo') && hasKey('ceiling'))
     fields.report(
-      fields.placeOf('ceiling'),
+      fields.locateKey('ceiling'),
       '`slo` and `ceiling` cannot be combined, because `slo` sets the ceiling. Remove one',
     );
-  if (hasKey('burn-rate') && !hasKey('slo')) fields.report(fields.placeOf('burn-rate'), '`burn-rate` requires `slo`');
+  if (hasKey('burn-rate') && !hasKey('slo')) fields.report(fields.locateKey('burn-rate'), '`burn-rate` requires `slo`');
   const ceiling = slo === null ? explicitCeiling : computeSloErrorRateCeiling(slo.objective, slo.burnRate);
   reportFloorAboveCeiling(fields, ceiling, floor, slo === null ? 'ceiling' : 'slo');
   return { ceiling, floor, slo };
@@ -135,7 +135,7 @@ const reportFloorAboveCeiling = (
   if (ceiling === null || floor === null || floor < ceiling) return;
   const [floorText, ceilingText] = [formatPercentage(floor), formatPercentage(ceiling)];
   const ceilingLabel = name === 'slo' ? 'the ceiling derived from `slo`' : '`ceiling`';
-  fields.report(fields.placeOf('floor'), `\`floor\` (${floorText}) must be below ${ceilingLabel} (${ceilingText})`);
+  fields.report(fields.locateKey('floor'), `\`floor\` (${floorText}) must be below ${ceilingLabel} (${ceilingText})`);
 };
 
 /** Reads a ratio above 0 and below 1, written as a number or a percentage. */
@@ -156,7 +156,7 @@ const readRatioField = ({ scalar, report }: MetricFields, key: string): number |
   return null;
 };
 
-const readSlo = ({ scalar, number, placeOf, report }: MetricFields): ErrorRateLimits['slo'] => {
+const readSlo = ({ scalar, number, locateKey, report }: MetricFields): ErrorRateLimits['slo'] => {
   const tree = scalar('slo');
   const burnRate = number('burn-rate') ?? DEFAULT_BURN_RATE;
   if (tree === null) return null;
@@ -168,7 +168,7 @@ const readSlo = ({ scalar, number, placeOf, report }: MetricFields): ErrorRateLi
   const ceiling = computeSloErrorRateCeiling(objective, burnRate);
   if (isRatio(ceiling)) return { objective, burnRate };
   report(
-    placeOf('slo'),
+    locateKey('slo'),
     `An SLO of ${quoteUserValue(tree.text)} with a \`burn-rate\` of ${burnRate} gives a ceiling of ${formatPercentage(ceiling)}, which no error rate can exceed. Set \`burn-rate\` below ${computeMaxBurnRate(objective)}`,
   );
   return null;

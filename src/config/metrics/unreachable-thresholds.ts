@@ -57,12 +57,12 @@ const checkRatioThresholds = (metric: ThresholdedQuery, ratio: CounterRatio): Un
 
 const checkSelfDivision = (
   { min }: ThresholdedQuery,
-  { isConstant, keptLabel }: CounterRatio,
+  { isConstant, groupedFilterLabel }: CounterRatio,
 ): UnreachableThreshold | null => {
-  if (!isConstant && keptLabel === null) return null;
+  if (!isConstant && groupedFilterLabel === null) return null;
   let advice = 'Filter only the numerator by status, such as `code!~"5.."`';
-  if (keptLabel !== null) advice = `Remove ${quoteUserValue(keptLabel)} from both \`by (…)\` clauses`;
-  if (keptLabel === 'le') advice += ", and divide by the histogram's `_count`";
+  if (groupedFilterLabel !== null) advice = `Remove ${quoteUserValue(groupedFilterLabel)} from both \`by (…)\` clauses`;
+  if (groupedFilterLabel === 'le') advice += ", and divide by the histogram's `_count`";
   const message = `The query divides a value by itself, so its result is constant. ${advice}`;
   return { key: min === null ? 'max' : 'min', message, isCertain: true };
 };

@@ -75,7 +75,7 @@ const MIN_TRANSITIONS = 3;
  * Changes of character class that are rare in names and frequent in random strings. Each has the largest average gap,
  * in characters, at which a string still counts as random.
  */
-const CHARACTER_TRANSITIONS: readonly (readonly [turn: RegExp, stretch: number])[] = [
+const CHARACTER_TRANSITIONS: readonly (readonly [transition: RegExp, maxAverageGap: number])[] = [
   // Matches a capital that does not start a word, or a change between letters and digits.
   [/(?<=[a-z])[A-Z](?![a-z]{2})|(?<=[A-Za-z])\d|(?<=\d)[A-Za-z]/g, 8],
   // Matches any change from lowercase to uppercase. Words in a camelCase name are usually longer than 5 characters.

@@ -13,7 +13,7 @@ const MS_PER_DAY = 24 * MS_PER_HOUR;
 export const MAX_DURATION_MS: Ms = 120 * MS_PER_HOUR;
 
 /** The accepted spellings of each time unit, from the largest unit to the smallest. */
-const UNITS: readonly (readonly [length: Ms, words: RegExp])[] = [
+const UNITS: readonly (readonly [lengthMs: Ms, spellings: RegExp])[] = [
   [MS_PER_DAY, /^(?:d|days?)$/],
   [MS_PER_HOUR, /^(?:h|hrs?|hours?)$/],
   [MS_PER_MINUTE, /^(?:m|mins?|minutes?)$/],
