@@ -126,11 +126,15 @@ export const readLoadSpec = (reader: ConfigReader): Pick<Spec, 'load'> => {
   if (entries.length > MAX_LOAD_REQUESTS)
     report(tree.place, `Too many requests (${entries.length}). The maximum is ${MAX_LOAD_REQUESTS}`);
   const entriesWithoutRate = entries.filter((entry) => findMapEntry(entry, 'rate') === null).length;
-  // An entry with an invalid `rate` also falls back to the default rate.
-  const defaultRate = entriesWithoutRate === 0 ? 1 : Math.max(1, Math.floor(DEFAULT_TOTAL_RATE / entriesWithoutRate));
+  const defaultRate = Math.max(1, Math.floor(DEFAULT_TOTAL_RATE / Math.max(1, entriesWithoutRate)));
   const requests = entries.map((entry) => readLoadRequest(entry, defaultRate, reader));
   const url = address === null ? null : readLoadUrl(address, reader);
-  const [rate, maxRate] = [sumRequestRates(requests), MAX_LOAD_RATE[url === null ? 'proxy' : 'url']];
+  // An invalid `rate` has its own error, so the default that replaces it does not count towards the maximum.
+  const isRateInvalid = entries.map(
+    (entry) => findMapEntry(entry, 'rate') !== null && getScalarField(reader, entry, 'rate') === null,
+  );
+  const rate = sumRequestRates(requests.filter((_request, index) => !isRateInvalid[index]));
+  const maxRate = MAX_LOAD_RATE[url === null ? 'proxy' : 'url'];
   if (rate > maxRate)
     report(
       tree.place,

@@ -65,6 +65,15 @@ test.each<[string, Inputs, string]>([
   expect(JSON.stringify('issues' in result && result.issues)).not.toMatch(/hunter2|Bearer abc/);
 });
 
+test.each(['/a', '{ path: /a, rate: 25 }'])(
+  'invalid rates next to `%s` do not also exceed the maximum rate',
+  (entry) => {
+    const result = parseInputs({ load: `- ${entry}\n${'- { path: /b, rate: 0 }\n'.repeat(5)}` });
+
+    expect(result).toMatchObject({ issues: Array(5).fill({ rule: 'invalid-type' }) });
+  },
+);
+
 test('masks the values of `load-headers`', () => {
   expect(listInputSecrets({ 'load-headers': 'X-Api-Key: k3y-of-the-load' })).toContain('k3y-of-the-load');
 });
