@@ -5,15 +5,19 @@ import { isEndpointMetric } from '../endpoints/metric.ts';
 import type { InputName } from '../inputs/inputs.ts';
 import type { ParsedInputs } from '../parsed-inputs.ts';
 import type { ConfigReader } from '../text/fields.ts';
-import { getScalarInput } from '../text/fields.ts';
+import { getScalarInput, readTextInput } from '../text/fields.ts';
 import type { MapTree } from '../text/tree.ts';
 import { findMapEntry } from '../text/tree.ts';
 import { formatBacktickList } from '../text/words.ts';
-import { SCRAPE_OFF } from './scrape.ts';
+import { isScrapeOff, SCRAPE_OFF } from './scrape.ts';
 
 const SCRAPE_INPUTS: readonly InputName[] = ['scrape', 'scrape-router'];
 
-/** Returns true if a source input is set to anything but `off`. A malformed value counts as set. */
+/**
+ * Returns true if a source input is set to anything but exactly `off`. A malformed value counts as set. So does
+ * `scrape: false`, although it scrapes nothing, because a release whose metrics may lack data succeeds with it and must
+ * not be rejected.
+ */
 const isSourceEnabled = (reader: ConfigReader, name: InputName): boolean =>
   reader.getInput(name) !== null && getScalarInput(reader, name)?.text.trim() !== SCRAPE_OFF;
 
@@ -87,7 +91,9 @@ const rejectQueriesWithoutPrometheus = (reader: ConfigReader): void => {
 export const warnOfUnusedScraping = (reader: ConfigReader, metrics: ParsedInputs['metrics']): void => {
   if (metrics === null || metrics.some(({ kind, store }) => kind !== 'measured' && store === undefined)) return;
   if (reader.getInput('metrics') === null && reader.isPossiblyUnread('metrics')) return;
-  const unusedInputs = SCRAPE_INPUTS.filter((name) => isSourceEnabled(reader, name));
+  const unusedInputs = SCRAPE_INPUTS.filter(
+    (name) => isSourceEnabled(reader, name) && !isScrapeOff(readTextInput(reader, name) ?? ''),
+  );
   if (unusedInputs.length === 0) return;
   reader.warn(
     'scrape-unused',

@@ -18,10 +18,13 @@ const ROUTER_SCRAPE_FORMAT_HINT =
 const normaliseScrapeEndpoint = (text: string): string =>
   /^(?:https?:\/\/[^/:]*)?:?(\d+(?:\/.*)?)$/is.exec(text)?.[1]?.replace(/^/, ':') ?? text;
 
+/** Returns true for every spelling of `scrape: off`. `scrape-router` only accepts `off` itself. */
+export const isScrapeOff = (text: string): boolean => /^(?:off|false|no)$/i.test(text);
+
 /** Parses the `scrape` input, such as `:9102/metrics`, `:http-metrics` or `auto`. The value is null for `off`. */
 export const parseScrapeInput = (input: string): Result<ScrapeSpec | null, string> => {
   const text = normaliseScrapeEndpoint(input);
-  if (/^(?:off|false|no)$/i.test(text)) return ok(null);
+  if (isScrapeOff(text)) return ok(null);
   if (/^(?:auto|true|yes)$/i.test(text)) return ok({ kind: 'auto' });
   const [, port, path = DEFAULT_METRICS_PATH] = /^:([^/?#]*)([/?#].*)?$/s.exec(text) ?? [];
   if (port === undefined) return problem(describeInvalidScrapeEndpoint(text));

@@ -1,6 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseRouterScrapeInput, parseScrapeInput } from '../../../../src/config/providers/scrape.ts';
+import { parseConfigToSpec } from '../../../../src/config/read.ts';
+import { TEST_ADAPTER_CATALOG, VALID_INPUTS } from '../fixtures.ts';
 
 const PROPERTY_OPTIONS = { seed: 20_261_121, numRuns: 3_000 };
 
@@ -87,4 +89,12 @@ describe('scrape address inputs', () => {
   ])('rejects the scrape address %j', (text) => {
     expect(parseScrapeInput(text).ok).toBe(false);
   });
+});
+
+test.each(['off', 'OFF', 'false', 'no'])('`scrape: %s` is not reported as an unused endpoint', (scrape) => {
+  const inputs = { ...VALID_INPUTS, scrape, metrics: '- { name: a, query: \'max(a{pod=~"{{pods}}"})\', max: 1 }' };
+
+  const result = parseConfigToSpec({ inputs, unknownInputs: [], file: null }, TEST_ADAPTER_CATALOG);
+
+  expect(result).toMatchObject({ spec: { sources: { scrape: null, scrapeOff: true } }, warnings: [] });
 });
