@@ -19,12 +19,15 @@ const MAX_TEST_TIMEOUT_MS: Ms = 360 * MS_PER_MINUTE;
 const readWorkflowChecks = (trees: readonly MapTree[], reader: ConfigReader): readonly WorkflowCheck[] =>
   readWorkflowOrJobChecks(trees, reader, {
     key: 'workflow',
+    title: 'Workflow',
     minTimeoutMs: MS_PER_MINUTE,
     resolveFile: readWorkflowFileName,
   });
 
 interface TestKind {
   readonly key: string;
+  /** The word for this kind of check at the start of a message. */
+  readonly title: string;
   readonly minTimeoutMs: Ms;
   readonly resolveFile: (text: string, place: SourcePosition, reader: ConfigReader) => string;
 }
@@ -41,7 +44,7 @@ const readWorkflowOrJobChecks = (
     const fileNode = getScalar(kind.key);
     const file = fileNode === null ? '' : kind.resolveFile(fileNode.text.trim(), fileNode.place, reader);
     if (fileNode !== null && seenFiles.has(file))
-      reader.report(fileNode.place, `Workflow ${quoteUserValue(file)} is listed twice. Remove one entry`);
+      reader.report(fileNode.place, `${kind.title} ${quoteUserValue(file)} is listed twice. Remove one entry`);
     seenFiles.add(file);
     return {
       file,
@@ -199,6 +202,7 @@ const readJobChecks = (trees: readonly MapTree[], reader: ConfigReader): readonl
   };
   const tests = readWorkflowOrJobChecks(trees, reader, {
     key: 'job',
+    title: 'Job',
     minTimeoutMs: MIN_JOB_TIMEOUT_MS,
     resolveFile: loadJobFile,
   });

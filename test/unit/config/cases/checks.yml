@@ -67,3 +67,17 @@ invalid workflow checks:
       - worklfow: b.yml
       - workflow: c.yml
         within: 7h
+
+Job and workflow that are each listed twice:
+  inputs:
+    checks: |
+      - job: k8s/smoke.yaml
+      - job: ./k8s/smoke.yaml
+      - workflow: smoke.yml
+      - workflow: smoke.yml
+  workspace:
+    k8s/smoke.yaml: |
+      apiVersion: batch/v1
+      kind: Job
+      metadata: {name: smoke}
+      spec: {template: {spec: {containers: [{name: test, image: "curl:8"}]}}}
