@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, readFileSync, realpathSync, statSync } from 'node:fs';
-import { isAbsolute, join, posix, relative } from 'node:path';
+import { isAbsolute, join, posix, relative, sep } from 'node:path';
 import { detectTextEncoding } from '../../kube/kubeconfig/text.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 
@@ -19,6 +19,12 @@ const listYamlFileNames = (folder: string): readonly string[] => {
   }
 };
 
+/** Returns true if an existing path is the workspace or is inside it, after symlinks are resolved. */
+export const isInsideWorkspace = (workspace: string, fullPath: string): boolean => {
+  const relativePath = relative(realpathSync(workspace), realpathSync(fullPath));
+  return relativePath.split(sep)[0] !== '..' && !isAbsolute(relativePath);
+};
+
 /**
  * Reads a file from the checked-out repository. Symlinks are followed, but their target must also be inside the
  * workspace.
@@ -26,9 +32,7 @@ const listYamlFileNames = (folder: string): readonly string[] => {
 export const readWorkspaceFile = (workspace: string, path: string, limitKib = DEFAULT_MAX_FILE_KIB): WorkspaceFile => {
   const fullPath = join(workspace, path);
   if (!existsSync(fullPath)) return { kind: 'missing' };
-  const resolvedPath = relative(realpathSync(workspace), realpathSync(fullPath));
-  if (resolvedPath.startsWith('..') || isAbsolute(resolvedPath))
-    return { kind: 'refused', why: `\`${path}\` is outside the workspace` };
+  if (!isInsideWorkspace(workspace, fullPath)) return { kind: 'refused', why: `\`${path}\` is outside the workspace` };
   const stat = statSync(fullPath);
   if (stat.isDirectory())
     return {

@@ -1,5 +1,6 @@
-import { existsSync, readdirSync, realpathSync, statSync } from 'node:fs';
-import { isAbsolute, join, posix, relative } from 'node:path';
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import { join, posix } from 'node:path';
+import { isInsideWorkspace } from './workspace-file.ts';
 
 const SKIPPED_FOLDERS = ['.git', 'node_modules', 'vendor'];
 
@@ -22,6 +23,5 @@ const walkYamlFiles = (workspace: string, folder: string): readonly string[] => 
 export const listWorkspaceYamlFiles = (workspace: string, folder: string): readonly string[] | null => {
   const fullPath = join(workspace, folder);
   if (!existsSync(fullPath) || !statSync(fullPath).isDirectory()) return null;
-  const resolvedPath = relative(realpathSync(workspace), realpathSync(fullPath));
-  return resolvedPath.startsWith('..') || isAbsolute(resolvedPath) ? null : walkYamlFiles(workspace, folder).toSorted();
+  return isInsideWorkspace(workspace, fullPath) ? walkYamlFiles(workspace, folder).toSorted() : null;
 };
