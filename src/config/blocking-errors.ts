@@ -5,9 +5,8 @@ import type { ConfigFinding } from '../findings/position.ts';
 import type { ControlSpec } from '../model/spec.ts';
 import { targetsAllNamespaces } from './control-spec.ts';
 import { isUrgentCommand } from './inputs/commands.ts';
-import type { InputName } from './inputs/inputs.ts';
-import { findInputDefinition, INPUT_NAMES } from './inputs/inputs.ts';
-import type { ConfigReader } from './text/fields.ts';
+import { findInputDefinition, INPUT_NAMES, type InputName } from './inputs/inputs.ts';
+import type { ConfigReader } from './reader/fields.ts';
 import { findClosestName } from './text/words.ts';
 
 /** The inputs that identify the rollout and its cluster. */
@@ -54,7 +53,9 @@ export const selectBlockingIssues = (
   );
 };
 
-/** `sweep` in one namespace is as strict as a command on one rollout, because unlike `status` it changes the cluster. */
+/**
+ * `sweep` in one namespace is as strict as a command on one rollout, because unlike `status` it changes the cluster.
+ */
 const getCommandScope = (reader: ConfigReader, command: ControlSpec['command']): CommandScope => {
   if (targetsAllNamespaces(reader, command)) return 'all-namespaces';
   return command === 'status' ? 'one-namespace' : 'one-rollout';

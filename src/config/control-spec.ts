@@ -2,9 +2,9 @@ import type { ControlSpec, Until } from '../model/spec.ts';
 import { isNamespaceWideCommand } from './inputs/commands.ts';
 import type { ParsedInputs } from './parsed-inputs.ts';
 import { readValidMetricSources } from './providers/providers.ts';
+import { type ConfigReader, readTextInput, requireInput } from './reader/fields.ts';
+import { readNamespaceInput, readObjectNameInput } from './reader/object-names.ts';
 import { buildExternalControlSpec } from './release/external-controller.ts';
-import { type ConfigReader, readTextInput, requireInput } from './text/fields.ts';
-import { readNamespaceInput, readObjectNameInput } from './text/object-names.ts';
 import { withDefaultRule } from './text/reporter.ts';
 
 const ALL_NAMESPACES = '*';

@@ -1,24 +1,19 @@
 // Merges the inputs and the config file into one reader, which the parser of each input uses.
 
-import type { Finding } from '../findings/finding.ts';
-import { createFinding } from '../findings/finding.ts';
-import type { ConfigFinding } from '../findings/position.ts';
-import { createConfigFinding, downgradeToWarning, getInputPosition } from '../findings/position.ts';
+import { createFinding, type Finding } from '../findings/finding.ts';
+import { type ConfigFinding, createConfigFinding, downgradeToWarning, getInputPosition } from '../findings/position.ts';
 import type { FindConversions } from '../kube/manifests/read.ts';
-import type { ConfigFile } from './file.ts';
-import { parseConfigFile } from './file.ts';
+import { type ConfigFile, parseConfigFile } from './file.ts';
 import { isKeyOverridden } from './fleet/environments.ts';
 import { STRINGIFIED_ARRAY_OR_OBJECT } from './hints/image.ts';
 import { findInputAliasAdvice } from './hints/input-aliases.ts';
 import { checkInputTypes } from './inputs/config-file-shape.ts';
-import type { InputName } from './inputs/inputs.ts';
-import { INPUT_NAMES, isInputName } from './inputs/inputs.ts';
+import { INPUT_NAMES, type InputName, isInputName } from './inputs/inputs.ts';
 import { normaliseChoiceValue, parseInputText } from './normalise-inputs.ts';
 import { normaliseYamlListInput, YAML_INPUTS } from './normalise-yaml-lists.ts';
-import type { ConfigReader, InputValue } from './text/fields.ts';
+import type { ConfigReader, InputValue } from './reader/fields.ts';
 import type { WorkspaceFileResult } from './text/path.ts';
-import type { MapTree, Tree } from './text/tree.ts';
-import { createInputTree, parseYaml } from './text/tree.ts';
+import { createInputTree, type MapTree, parseYaml, type Tree } from './text/tree.ts';
 import { quoteUserValue, suggestClosestName } from './text/words.ts';
 
 /** The user's inputs and config file as unparsed text. */
@@ -90,7 +85,9 @@ export const createConfigReader = (text: RawConfigText, { issues, warnings }: Co
 export const listSetInputNames = ({ inputs }: RawConfigText): readonly string[] =>
   Object.keys(inputs).filter((name) => (inputs[name] ?? '').trim() !== '');
 
-/** Parses the text of one input of the workflow. Returns null if it cannot be parsed, and adds the errors to `issues`. */
+/**
+ * Parses the text of one input of the workflow. Returns null if it cannot be parsed, and adds the errors to `issues`.
+ */
 const parseWorkflowInput = (name: InputName, text: string, issues: ConfigFinding[]): Tree | null => {
   // Rejects an input whose value is the text `Array` or `Object`, which GitHub produces for an expression without
   // `toJSON`. `image` is exempt, because it may contain other text and has its own message for this mistake.

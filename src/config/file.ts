@@ -16,8 +16,7 @@ import {
 import { parseNameList } from './fleet/settings.ts';
 import { findInputAliasAdvice } from './hints/input-aliases.ts';
 import { FILE_KEY_NAMES } from './inputs/config-file-shape.ts';
-import type { InputTexts } from './inputs/inputs.ts';
-import { findInputDefinition, INPUT_NAMES } from './inputs/inputs.ts';
+import { findInputDefinition, INPUT_NAMES, type InputTexts } from './inputs/inputs.ts';
 import { hasUrlCredentials } from './providers/prometheus-address.ts';
 import { stripSurroundingQuotes } from './text/quotes.ts';
 import {

@@ -1,7 +1,6 @@
 // Normalises the different ways to write an input: surrounding quotes, list syntax and boolean synonyms.
 
-import type { InputName } from './inputs/inputs.ts';
-import { findInputDefinition } from './inputs/inputs.ts';
+import { findInputDefinition, type InputName } from './inputs/inputs.ts';
 import { extractImagesFromJson } from './release/build-output.ts';
 import { stripSurroundingQuotes } from './text/quotes.ts';
 import { createInputTree, type ListTree, parseYaml, type Tree } from './text/tree.ts';

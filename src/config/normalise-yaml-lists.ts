@@ -3,8 +3,16 @@
 import { parseThresholdInQueryUnit } from './hints/numbers.ts';
 import type { InputName } from './inputs/inputs.ts';
 import { findMatchingChoice } from './normalise-inputs.ts';
-import type { MapTree, ScalarTree, SourcePosition, Tree, YamlMapEntry } from './text/tree.ts';
-import { mapTreePositions, parseEmbeddedYaml, splitOnCommasAndLines } from './text/tree.ts';
+import {
+  type MapTree,
+  mapTreePositions,
+  parseEmbeddedYaml,
+  type ScalarTree,
+  type SourcePosition,
+  splitOnCommasAndLines,
+  type Tree,
+  type YamlMapEntry,
+} from './text/tree.ts';
 
 /**
  * The inputs whose value is a YAML list of maps. They are parsed as YAML, with line and column numbers relative to the

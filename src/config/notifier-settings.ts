@@ -1,14 +1,10 @@
 // Reads the inputs for notification targets, such as Slack, Teams and PagerDuty.
 
 import type { NotifierSettings } from '../model/notification.ts';
-import type { InputName } from './inputs/inputs.ts';
-import { getInputDefinition } from './inputs/inputs.ts';
-import type { NotifierInput } from './inputs/notifier-inputs.ts';
-import { NOTIFIER_INPUTS } from './inputs/notifier-inputs.ts';
-import type { Header } from './providers/prometheus-headers.ts';
-import { readHeadersInput } from './providers/prometheus-headers.ts';
-import type { ConfigReader } from './text/fields.ts';
-import { getScalarInput } from './text/fields.ts';
+import { getInputDefinition, type InputName } from './inputs/inputs.ts';
+import { NOTIFIER_INPUTS, type NotifierInput } from './inputs/notifier-inputs.ts';
+import { type Header, readHeadersInput } from './providers/prometheus-headers.ts';
+import { type ConfigReader, getScalarInput } from './reader/fields.ts';
 import { stripSurroundingQuotes } from './text/quotes.ts';
 import type { SourcePosition } from './text/tree.ts';
 

@@ -5,6 +5,14 @@ import type { ConfiguredMetric, ImageChange, RouteChoice, Spec, StepSpec } from 
 import { readAnalysisSpec } from './metrics/analysis.ts';
 import { readMetricList } from './metrics/metrics.ts';
 import { movePodsPresetToAnalysis } from './metrics/pods-preset.ts';
+import {
+  type ConfigReader,
+  getValidInput,
+  readBooleanInput,
+  readDurationInput,
+  readOptionalChoiceInput,
+} from './reader/fields.ts';
+import { readObjectNameInput } from './reader/object-names.ts';
 import { readApplicationSpec } from './release/application.ts';
 import { readCanarySize } from './release/canary-size.ts';
 import { readChecksInput } from './release/checks.ts';
@@ -17,14 +25,6 @@ import { readLockInputs, readRolloutPolicy } from './release/policy.ts';
 import { type AdapterCatalog, readRouteChoice } from './release/routes.ts';
 import { readRolloutSteps, resolveSelectorSwitchFallback } from './release/steps.ts';
 import { readWatchdogSpec } from './release/watchdog.ts';
-import {
-  type ConfigReader,
-  getValidInput,
-  readBooleanInput,
-  readDurationInput,
-  readOptionalChoiceInput,
-} from './text/fields.ts';
-import { readObjectNameInput } from './text/object-names.ts';
 import { withDefaultRule } from './text/reporter.ts';
 import { listVendorQueryWarnings, withProviderRequestCount, withTargetGroupLookup } from './vendors/queries.ts';
 import { readVendorConfig } from './vendors/vendor.ts';

@@ -4,20 +4,18 @@ import { type ConfigFinding, createConfigFinding, downgradeToWarning } from '../
 import type { ControlSpec, Spec } from '../model/spec.ts';
 import { selectBlockingIssues } from './blocking-errors.ts';
 import { buildControlSpec } from './control-spec.ts';
-import type { CollectedFindings, RawConfigText } from './create-reader.ts';
-import { createConfigReader, listSetInputNames } from './create-reader.ts';
+import { type CollectedFindings, createConfigReader, listSetInputNames, type RawConfigText } from './create-reader.ts';
 import type { ConfigFile } from './file.ts';
 import { checkOtherEnvironments } from './fleet/other-environments.ts';
 import { type CommandChoice, isControlCommand } from './inputs/commands.ts';
-import type { InputChoice } from './inputs/inputs.ts';
-import { getInputDefinition } from './inputs/inputs.ts';
+import { getInputDefinition, type InputChoice } from './inputs/inputs.ts';
 import { type ParsedInputs, readAllInputs } from './parsed-inputs.ts';
+import { type ConfigReader, readBooleanInput, readOptionalChoiceInput } from './reader/fields.ts';
 import type { AdapterCatalog } from './release/routes.ts';
 import { buildSkipAnalysisStep, withoutAnalysisInputs } from './release/skip-analysis.ts';
 import { buildReleaseSpec } from './release-spec.ts';
 import { redactConfigFindings } from './secrets/without-credentials.ts';
 import { readRunSettings, type Settings } from './settings.ts';
-import { type ConfigReader, readBooleanInput, readOptionalChoiceInput } from './text/fields.ts';
 
 export type { RawConfigText };
 

@@ -5,14 +5,14 @@ import { relativiseMetricUrls } from './endpoints/web.ts';
 import { applyVersionSelectorChecks } from './metrics/version-selectors.ts';
 import type { ParsedInputs } from './parsed-inputs.ts';
 import { readMetricSources } from './providers/providers.ts';
+import { type ConfigReader, locateInput, requireInput } from './reader/fields.ts';
+import { readNamespaceInput, readObjectNameInput } from './reader/object-names.ts';
 import { usesHelmOrApply } from './release/application.ts';
 import { checkInputCombinations } from './release/conflicts.ts';
 import { readExternalControllerSettings } from './release/external-controller.ts';
 import { resolveKnativeRoute } from './release/knative.ts';
 import { readManifestInput } from './release/manifest.ts';
 import { explainUninferableDeployment, inferDeploymentFromManifest } from './release/manifest-target.ts';
-import { type ConfigReader, locateInput, requireInput } from './text/fields.ts';
-import { readNamespaceInput, readObjectNameInput } from './text/object-names.ts';
 import { withDefaultRule } from './text/reporter.ts';
 
 /**

@@ -3,7 +3,7 @@ import type { NotifierSettings } from '../model/notification.ts';
 import { type FleetSettings, readFleetSettings } from './fleet/settings.ts';
 import { readNotifierSettings } from './notifier-settings.ts';
 import { warnOfSuspectUrlsAndHeaders } from './providers/providers.ts';
-import { type ConfigReader, getScalarInput, readChoiceInput, readTextInput } from './text/fields.ts';
+import { type ConfigReader, getScalarInput, readChoiceInput, readTextInput } from './reader/fields.ts';
 import { withDefaultRule } from './text/reporter.ts';
 import { quoteUserValue } from './text/words.ts';
 

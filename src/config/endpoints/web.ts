@@ -4,7 +4,7 @@ import type { ConfiguredMetric } from '../../model/spec.ts';
 import { API_SERVER_CONSUMED_HEADER, readCaCertificates } from '../providers/prometheus.ts';
 import { sendsCredentialsUnencrypted } from '../providers/prometheus-address.ts';
 import { readHeadersInput } from '../providers/prometheus-headers.ts';
-import { type ConfigReader, getScalarInput, locateInput } from '../text/fields.ts';
+import { type ConfigReader, getScalarInput, locateInput } from '../reader/fields.ts';
 import { quoteUserValue } from '../text/words.ts';
 
 const SECRET_PARAMETER = /[?&](?:[\w-]*(?:token|secret|password|signature|api[-_]?key)|auth|pass|sig)=/i;

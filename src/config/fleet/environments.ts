@@ -1,6 +1,12 @@
 import { type ConfigFinding, createConfigFinding, getInputPosition } from '../../findings/position.ts';
-import type { SourcePosition } from '../text/tree.ts';
-import { findMapEntry, type MapTree, mapTreePositions, type Tree, type YamlMapEntry } from '../text/tree.ts';
+import {
+  findMapEntry,
+  type MapTree,
+  mapTreePositions,
+  type SourcePosition,
+  type Tree,
+  type YamlMapEntry,
+} from '../text/tree.ts';
 import { quoteUserValue, suggestClosestName } from '../text/words.ts';
 
 export const ENVIRONMENTS_KEY = 'environments';

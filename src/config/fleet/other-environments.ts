@@ -1,8 +1,8 @@
 import { createFinding, type Finding } from '../../findings/finding.ts';
 import { type ConfigFinding, downgradeToWarning } from '../../findings/position.ts';
 import { type ConfigFile, type ConfigFileResult, getRequestedEnvironment, parseConfigFile } from '../file.ts';
-import type { CommandChoice } from '../inputs/commands.ts';
-import { isControlCommand } from '../inputs/commands.ts';
+import { type CommandChoice, isControlCommand } from '../inputs/commands.ts';
+import type { InputTexts } from '../inputs/inputs.ts';
 import { parseYaml, type YamlMapEntry } from '../text/tree.ts';
 import { formatBacktickList, quoteUserValue } from '../text/words.ts';
 import { ENVIRONMENTS_KEY, isKeyOverridden, isSameEnvironmentName } from './environments.ts';
@@ -25,7 +25,7 @@ const hasIssueAtSamePosition = (issue: ConfigFinding, issues: readonly ConfigFin
 
 /** One combination of service and environment, as another job would select it from the config file. */
 interface ConfigVariant {
-  readonly selectedBy: Inputs;
+  readonly selectedBy: InputTexts;
   readonly overrides: readonly YamlMapEntry[];
   /**
    * Names the service and environment where they differ from this job's. It is empty for this job's own combination.
@@ -39,7 +39,7 @@ interface ConfigVariant {
  */
 const listConfigVariants = (
   { environments = [], services = [], service: currentService }: ConfigFileResult,
-  inputs: Inputs,
+  inputs: InputTexts,
 ): readonly ConfigVariant[] => {
   const currentEnvironment = getRequestedEnvironment(inputs);
   const names = [
@@ -53,16 +53,16 @@ const listConfigVariants = (
   const variants: ConfigVariant[] = [];
   for (const environment of names) {
     for (const service of orderedServices.length === 0 ? [undefined] : orderedServices) {
-      const selectedBy: Record<string, string> = { environment };
+      const selectedBy: { environment: string; deployment?: string } = { environment };
       const layers = [...environments, ...(service?.environments ?? [])].filter(({ name }) =>
         isSameEnvironmentName(name, environment),
       );
       const labels: string[] = [];
       if (service !== undefined && service !== currentService) {
-        selectedBy['deployment'] = service.name;
+        selectedBy.deployment = service.name;
         layers.push(service);
         labels.push(`service ${quoteUserValue(service.name)}`);
-      } else if (service !== undefined) selectedBy['deployment'] = inputs['deployment'] || service.name;
+      } else if (service !== undefined) selectedBy.deployment = inputs.deployment || service.name;
       if (environment !== currentEnvironment) labels.push(`environment ${quoteUserValue(environment)}`);
       variants.push({ selectedBy, overrides: layers.flatMap(({ entries }) => entries), label: labels.join(', ') });
     }
@@ -76,7 +76,7 @@ const listConfigVariants = (
  */
 const checkConfigVariant = (
   { selectedBy, overrides }: ConfigVariant,
-  inputs: Inputs,
+  inputs: InputTexts,
   file: ConfigFile,
   validate: PartialConfigValidator,
 ): readonly ConfigFinding[] => {
@@ -92,8 +92,8 @@ const checkConfigVariant = (
 };
 
 /**
- * Finds errors in the config file's other environments and services, excluding those in `knownIssues`. They block `run` and
- * `plan`, and are only warnings for other commands.
+ * Finds errors in the config file's other environments and services, excluding those in `knownIssues`. They block `run`
+ * and `plan`, and are only warnings for other commands.
  */
 export const checkOtherEnvironments = (
   { inputs, file: rawFile }: RawConfig,

@@ -1,7 +1,7 @@
 import { CLUSTER_NAME_RULE, isClusterName, MAX_CLUSTERS } from '../../model/cluster-name.ts';
 import type { RunInfo } from '../../model/plan.ts';
 import type { InputName } from '../inputs/inputs.ts';
-import { type ConfigReader, getScalarInput, locateInput, readBooleanInput, readTextInput } from '../text/fields.ts';
+import { type ConfigReader, getScalarInput, locateInput, readBooleanInput, readTextInput } from '../reader/fields.ts';
 import { isDnsLabel, isDnsSubdomain } from '../text/names.ts';
 import { findPathVariableProblem, findWorkspacePathProblem } from '../text/path.ts';
 import { parseYaml, type ScalarTree, splitIntoLines, type Tree } from '../text/tree.ts';

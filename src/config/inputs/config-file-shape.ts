@@ -11,8 +11,7 @@ import {
 import { findNodeAtPath, type MapTree, type Tree, toPlainData } from '../text/tree.ts';
 import { appendKeyPath, quoteUserValue, suggestClosestName } from '../text/words.ts';
 import type { InputDefinition } from './input-definition.ts';
-import type { InputName } from './inputs.ts';
-import { formatInputHelp, getInputDefinition, INPUT_NAMES } from './inputs.ts';
+import { formatInputHelp, getInputDefinition, INPUT_NAMES, type InputName } from './inputs.ts';
 
 // The schemas and type error messages for the values of the config file's keys.
 

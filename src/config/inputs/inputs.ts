@@ -11,7 +11,8 @@ export const DEFAULT_WEIGHT_PERCENTAGES: readonly number[] = [5, 10, 20, 50, 80]
 /** The default weights for `route: replicas` omit 80%, which would need four canary pods for each stable pod. */
 export const DEFAULT_REPLICAS_WEIGHT_PERCENTAGES = DEFAULT_WEIGHT_PERCENTAGES.filter((percent) => percent !== 80);
 /**
- * Blue-green starts with a small step by default, because at 100% there is no stable traffic to compare the canary with.
+ * Blue-green starts with a small step by default, because at 100% there is no stable traffic to compare the canary
+ * with.
  */
 export const DEFAULT_BLUE_GREEN_PERCENTAGE = 5;
 const DEFAULT_COMMAND = 'run';

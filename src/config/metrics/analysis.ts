@@ -1,14 +1,13 @@
 import { UPPER_BOUND_MULTIPLES } from '../../analysis/evidence.ts';
 import type { AnalysisSpec } from '../../model/spec.ts';
-import type { InputName } from '../inputs/inputs.ts';
-import { getInputDefinition } from '../inputs/inputs.ts';
+import { getInputDefinition, type InputName } from '../inputs/inputs.ts';
 import {
   type ConfigReader,
   getScalarInput,
   readChoiceInput,
   readCountInput,
   readDurationInput,
-} from '../text/fields.ts';
+} from '../reader/fields.ts';
 import { quoteUserValue } from '../text/words.ts';
 
 const [MIN_MULTIPLE] = UPPER_BOUND_MULTIPLES;

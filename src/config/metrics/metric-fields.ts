@@ -2,7 +2,7 @@ import type { ProviderKind } from '../../model/provider-kind.ts';
 import { SIGNALS } from '../../model/signals.ts';
 import type { ConfiguredMetric } from '../../model/spec.ts';
 import { METRIC_KEYS } from '../inputs/config-file-shape.ts';
-import { hasMisspeltKey } from '../text/entry-keys.ts';
+import { hasMisspeltKey } from '../reader/entry-keys.ts';
 import type { ReportError } from '../text/reporter.ts';
 import { findMapEntry, type MapTree, type ScalarTree, type SourcePosition } from '../text/tree.ts';
 

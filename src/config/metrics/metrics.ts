@@ -12,7 +12,7 @@ import {
 } from '../endpoints/metric.ts';
 import { readBoundUnit } from '../hints/numbers.ts';
 import { METRIC_KEYS } from '../inputs/config-file-shape.ts';
-import { reportUnknownKeys } from '../text/entry-keys.ts';
+import { reportUnknownKeys } from '../reader/entry-keys.ts';
 import type { ConfigReporter, ReportError, ReportWarning } from '../text/reporter.ts';
 import { findMapEntry, type MapTree, type SourcePosition, splitOnCommasAndLines, type Tree } from '../text/tree.ts';
 import { appendKeyPath, quoteUserValue, suggestClosestName } from '../text/words.ts';

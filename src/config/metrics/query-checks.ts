@@ -9,8 +9,7 @@ import { quoteUserValue } from '../text/words.ts';
 import type { MetricFields } from './metric-fields.ts';
 import { findQuerySemanticProblems } from './query-mistakes.ts';
 import { hasPerVersionPlaceholder, parseSelectorMetricName } from './syntax.ts';
-import type { UnreachableThreshold } from './unreachable-thresholds.ts';
-import { findUnreachableThreshold } from './unreachable-thresholds.ts';
+import { findUnreachableThreshold, type UnreachableThreshold } from './unreachable-thresholds.ts';
 
 /** Returns a metric's queries by their config key, such as `requests` or `query`. */
 export const getMetricQueries = (metric: ConfiguredMetric): Readonly<Record<string, string>> => {

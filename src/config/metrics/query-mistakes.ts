@@ -2,13 +2,14 @@
 
 import type { RuleId } from '../../findings/catalog/index.ts';
 import { findPlaceholders } from '../../model/placeholders.ts';
-import type { Expression, SelectorExpression } from '../../promql/expression.ts';
 import {
+  type Expression,
   isBinaryOperation,
   isFunctionCall,
   listExpressionSelectors,
   listSubexpressions,
   parsePromql,
+  type SelectorExpression,
 } from '../../promql/expression.ts';
 import type { LabelMatcher } from '../../promql/matcher.ts';
 import { suggestRegexMatcher } from '../../promql/statuses.ts';

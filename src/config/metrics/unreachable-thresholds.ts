@@ -1,14 +1,16 @@
 // Finds `min` and `max` thresholds that no version could pass, or that none could fail.
 
-import type { MeasuredSpec, StableCheck } from '../../model/spec.ts';
-import { hasRelativeThreshold } from '../../model/spec.ts';
+import { hasRelativeThreshold, type MeasuredSpec, type StableCheck } from '../../model/spec.ts';
 import { evaluateConstantExpression, roundOffFloatError } from '../../promql/arithmetic.ts';
-import type { Expression } from '../../promql/expression.ts';
-import { isBinaryOperation, isFunctionCall, parsePromql } from '../../promql/expression.ts';
+import { type Expression, isBinaryOperation, isFunctionCall, parsePromql } from '../../promql/expression.ts';
 import { findUnitByName } from '../hints/numbers.ts';
 import { quoteUserValue } from '../text/words.ts';
-import type { CounterRatio } from './counter-ratios.ts';
-import { getOutcomeThatRaisesRatio, getRatioFullScale, parseCounterRatio } from './counter-ratios.ts';
+import {
+  type CounterRatio,
+  getOutcomeThatRaisesRatio,
+  getRatioFullScale,
+  parseCounterRatio,
+} from './counter-ratios.ts';
 import { inferQueryScale } from './query-scale.ts';
 
 type ThresholdedQuery = Pick<

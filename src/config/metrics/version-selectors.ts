@@ -2,8 +2,8 @@
 
 import { findPlaceholders } from '../../model/placeholders.ts';
 import type { ConfiguredMetric, StableCheck } from '../../model/spec.ts';
-import type { Expression } from '../../promql/expression.ts';
 import {
+  type Expression,
   isBinaryOperation,
   isFunctionCall,
   listExpressionSelectors,

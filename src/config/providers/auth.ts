@@ -1,8 +1,8 @@
 import type { AuthSpec, Cloud } from '../../model/auth-spec.ts';
 import { getAwsEndpointDomains } from '../../util/aws-partitions.ts';
 import type { InputName } from '../inputs/inputs.ts';
+import { type ConfigReader, getScalarInput, locateInput } from '../reader/fields.ts';
 import { isCredentialName } from '../text/credentials.ts';
-import { type ConfigReader, getScalarInput, locateInput } from '../text/fields.ts';
 import { stripSurroundingQuotes } from '../text/quotes.ts';
 import type { ReportError } from '../text/reporter.ts';
 import { type ScalarTree, splitIntoLines, type TextPart } from '../text/tree.ts';

@@ -4,10 +4,8 @@ import { getInputPosition } from '../../findings/position.ts';
 import { isEndpointMetric } from '../endpoints/metric.ts';
 import type { InputName } from '../inputs/inputs.ts';
 import type { ParsedInputs } from '../parsed-inputs.ts';
-import type { ConfigReader } from '../text/fields.ts';
-import { getScalarInput, readTextInput } from '../text/fields.ts';
-import type { MapTree } from '../text/tree.ts';
-import { findMapEntry } from '../text/tree.ts';
+import { type ConfigReader, getScalarInput, readTextInput } from '../reader/fields.ts';
+import { findMapEntry, type MapTree } from '../text/tree.ts';
 import { formatBacktickList } from '../text/words.ts';
 import { isScrapeOff, SCRAPE_OFF } from './scrape.ts';
 

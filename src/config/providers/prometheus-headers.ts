@@ -1,8 +1,7 @@
 import { isCredentialName } from '../text/credentials.ts';
 import type { ReportError } from '../text/reporter.ts';
 import type { Tree } from '../text/tree.ts';
-import type { HeaderLine } from './header-formats.ts';
-import { parseHeaderLines } from './header-formats.ts';
+import { type HeaderLine, parseHeaderLines } from './header-formats.ts';
 
 export type Header = readonly [name: string, value: string];
 

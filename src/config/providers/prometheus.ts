@@ -1,6 +1,6 @@
 import type { PrometheusSpec } from '../../model/providers-spec.ts';
+import { type ConfigReader, getScalarInput, getValidInput } from '../reader/fields.ts';
 import { PEM_CERTIFICATE } from '../text/credentials.ts';
-import { type ConfigReader, getScalarInput, getValidInput } from '../text/fields.ts';
 import type { ReportError } from '../text/reporter.ts';
 import type { ScalarTree } from '../text/tree.ts';
 import { readCloudAuth } from './auth.ts';

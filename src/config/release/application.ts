@@ -3,8 +3,8 @@
 import type { ApplicationSpec } from '../../model/application.ts';
 import type { Spec, Until } from '../../model/spec.ts';
 import type { InputName } from '../inputs/inputs.ts';
-import { type ConfigReader, getValidInput, readTextInput, rejectInputIfSet } from '../text/fields.ts';
-import { readNonDeploymentKind } from '../text/object-names.ts';
+import { type ConfigReader, getValidInput, readTextInput, rejectInputIfSet } from '../reader/fields.ts';
+import { readNonDeploymentKind } from '../reader/object-names.ts';
 import { splitOnCommasAndLines } from '../text/tree.ts';
 
 const APPLICATION_INPUTS = ['helm', 'apply', 'followers', 'migrations'] as const;

@@ -1,8 +1,8 @@
 // Reads `canary-replicas` and `min-canary-replicas`, which set the number of canary pods independently of the weight.
 
 import type { Spec } from '../../model/spec.ts';
-import { type ConfigReader, locateInput, readCountInput } from '../text/fields.ts';
-import { readNonDeploymentKind } from '../text/object-names.ts';
+import { type ConfigReader, locateInput, readCountInput } from '../reader/fields.ts';
+import { readNonDeploymentKind } from '../reader/object-names.ts';
 
 export const readCanarySize = (reader: ConfigReader, splitBy: 'router' | 'replicas'): Pick<Spec, 'canarySize'> => {
   const fixedReplicas = readCountInput(reader, 'canary-replicas') ?? 0;

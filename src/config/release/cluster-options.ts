@@ -1,13 +1,9 @@
 // Reads `allow`, `copy` and `promote-at`.
 
-import type { ClusterOptionsSpec, CopiedKind } from '../../model/spec.ts';
-import { COPIED_KINDS } from '../../model/spec.ts';
-import type { InputName } from '../inputs/inputs.ts';
-import { getInputDefinition } from '../inputs/inputs.ts';
-import type { ConfigReader } from '../text/fields.ts';
-import { getValidInput, readInputAsOneOf } from '../text/fields.ts';
-import type { TextPart } from '../text/tree.ts';
-import { splitOnCommasAndLines } from '../text/tree.ts';
+import { type ClusterOptionsSpec, COPIED_KINDS, type CopiedKind } from '../../model/spec.ts';
+import { getInputDefinition, type InputName } from '../inputs/inputs.ts';
+import { type ConfigReader, getValidInput, readInputAsOneOf } from '../reader/fields.ts';
+import { splitOnCommasAndLines, type TextPart } from '../text/tree.ts';
 import { quoteUserValue, suggestClosestName } from '../text/words.ts';
 
 // Matches an entry of `allow`, which is either a word such as `drift`, or a kind and object name such as

@@ -4,7 +4,7 @@ import { COHORT_NAME_PATTERN, COHORT_VALUE_PATTERN } from '../../model/cohort-te
 import type { Spec, StepSpec } from '../../model/spec.ts';
 import type { Cohort } from '../../model/traffic.ts';
 import type { BasisPoints } from '../../util/units.ts';
-import { type ConfigReader, getValidInput, locateInput, readOptionalDurationInput } from '../text/fields.ts';
+import { type ConfigReader, getValidInput, locateInput, readOptionalDurationInput } from '../reader/fields.ts';
 import { quoteUserValue } from '../text/words.ts';
 
 /** Matches `header x-canary=always`, and also the HTTP or YAML style `header: x-canary: always`. */

@@ -7,9 +7,8 @@ import { warnOfInfrequentMeasurements, warnOfUnreachableFailureLimit } from '../
 import { hasPerVersionPlaceholder } from '../metrics/syntax.ts';
 import type { ParsedInputs } from '../parsed-inputs.ts';
 import { rejectMetricsWithoutSource, warnOfUnusedScraping } from '../providers/metric-coverage.ts';
-import type { ConfigReader } from '../text/fields.ts';
-import { isInputCertainlyUnset, locateInput, rejectInputIfSet } from '../text/fields.ts';
-import { readNonDeploymentKind } from '../text/object-names.ts';
+import { type ConfigReader, isInputCertainlyUnset, locateInput, rejectInputIfSet } from '../reader/fields.ts';
+import { readNonDeploymentKind } from '../reader/object-names.ts';
 import { withDefaultRule } from '../text/reporter.ts';
 import { formatBacktickList, quoteUserValue } from '../text/words.ts';
 import { rejectInputsUnsupportedByWholeRelease, rejectPruneWithoutApply } from './application.ts';

@@ -1,13 +1,12 @@
 // Reads the inputs for a release that Argo Rollouts or Flagger carries out.
 
 import { createFinding } from '../../findings/finding.ts';
-import type { ConfigFinding } from '../../findings/position.ts';
-import { createConfigFinding, formatFindingWithPosition } from '../../findings/position.ts';
+import { type ConfigFinding, createConfigFinding, formatFindingWithPosition } from '../../findings/position.ts';
 import type { FollowedControlSpec } from '../../model/external-spec.ts';
 import type { Spec } from '../../model/spec.ts';
 import type { InputName } from '../inputs/inputs.ts';
-import { type ConfigReader, readChoiceInput } from '../text/fields.ts';
-import { namesArgoRollout } from '../text/object-names.ts';
+import { type ConfigReader, readChoiceInput } from '../reader/fields.ts';
+import { namesArgoRollout } from '../reader/object-names.ts';
 
 /** The inputs that Flagger or Argo Rollouts would ignore, grouped by the advice to show. */
 const CONTROLLER_OWNED_INPUTS: readonly (readonly [advice: string, names: readonly InputName[]])[] = [

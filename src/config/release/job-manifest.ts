@@ -3,10 +3,9 @@
 import { JOB_PLACEHOLDERS } from '../../model/checks.ts';
 import { asArray, asRecord } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
-import type { ConfigReader } from '../text/fields.ts';
+import type { ConfigReader } from '../reader/fields.ts';
 import { findPathVariableProblem, findWorkspacePathProblem } from '../text/path.ts';
-import type { SourcePosition } from '../text/tree.ts';
-import { createInputTree } from '../text/tree.ts';
+import { createInputTree, type SourcePosition } from '../text/tree.ts';
 import { findClosestName, quoteUserValue } from '../text/words.ts';
 import { parseManifestObjects } from './manifest-documents.ts';
 

@@ -3,9 +3,8 @@
 import type { RouteChoice, Spec } from '../../model/spec.ts';
 import type { InputName } from '../inputs/inputs.ts';
 import type { ParsedInputs } from '../parsed-inputs.ts';
-import type { ConfigReader } from '../text/fields.ts';
-import { locateInput, rejectInputIfSet } from '../text/fields.ts';
-import { readNonDeploymentKind } from '../text/object-names.ts';
+import { type ConfigReader, locateInput, rejectInputIfSet } from '../reader/fields.ts';
+import { readNonDeploymentKind } from '../reader/object-names.ts';
 import { quoteUserValue } from '../text/words.ts';
 
 /** The short kind of a Knative Service, as written in both the `deployment` and `route` inputs. */

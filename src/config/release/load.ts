@@ -16,15 +16,15 @@ import { LOAD_KEYS } from '../inputs/config-file-shape.ts';
 import { API_SERVER_CONSUMED_HEADER } from '../providers/prometheus.ts';
 import { sendsCredentialsUnencrypted } from '../providers/prometheus-address.ts';
 import { readHeadersInput } from '../providers/prometheus-headers.ts';
-import { MS_PER_SECOND } from '../text/durations.ts';
-import { hasMisspeltKey, reportUnknownKeys } from '../text/entry-keys.ts';
+import { hasMisspeltKey, reportUnknownKeys } from '../reader/entry-keys.ts';
 import {
   type ConfigReader,
   getScalarField,
   getScalarInput,
   getValidInput,
   isInputCertainlyUnset,
-} from '../text/fields.ts';
+} from '../reader/fields.ts';
+import { MS_PER_SECOND } from '../text/durations.ts';
 import { findMapEntry, type MapTree, type ScalarTree } from '../text/tree.ts';
 import { quoteUserValue, suggestClosestName } from '../text/words.ts';
 import { readCheckTimeout, readExpectedStatusCode, readPortAndScheme } from './checks.ts';

@@ -11,7 +11,7 @@ import {
 } from '../../kube/manifests/read.ts';
 import { asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import type { ConfigReader } from '../text/fields.ts';
+import type { ConfigReader } from '../reader/fields.ts';
 import { explainHtmlPage, type SourcePosition } from '../text/tree.ts';
 import { appendKeyPath, quoteUserValue } from '../text/words.ts';
 

@@ -1,12 +1,10 @@
 // Reads the file that `manifest` names, and explains a path that is not one file in the workspace.
 
 import { formatNameList } from '../../util/name-suggestions.ts';
-import type { ConfigReader } from '../text/fields.ts';
-import { getValidInput } from '../text/fields.ts';
+import { type ConfigReader, getValidInput } from '../reader/fields.ts';
 import { describeMissingFile, findContentInsteadOfPathProblem, findWorkspacePathProblem } from '../text/path.ts';
 import { quoteUserValue } from '../text/words.ts';
-import type { LocatedManifestObject } from './manifest-documents.ts';
-import { parseManifestObjects } from './manifest-documents.ts';
+import { type LocatedManifestObject, parseManifestObjects } from './manifest-documents.ts';
 
 const findManifestPathProblem = (reader: ConfigReader, path: string): string | null => {
   if (path.includes('\n'))
@@ -16,8 +14,8 @@ const findManifestPathProblem = (reader: ConfigReader, path: string): string | n
     );
   if (/[*?]/.test(path))
     return `\`manifest\` takes one file, but ${quoteUserValue(path)} is a glob. Combine the files first with \`kustomize build\`, or with \`cat\` if each starts with \`---\``;
-  // Only a workflow input may name a manifest outside the workspace. A pull request can change the config file, and must
-  // not be able to read files that other steps left on the runner.
+  // Only a workflow input may name a manifest outside the workspace. A pull request can change the config file, and
+  // must not be able to read files that other steps left on the runner.
   if (reader.getInput('manifest')?.source === 'input' && reader.isJobFile(path)) return null;
   return findWorkspacePathProblem(path, 'the manifest');
 };
@@ -27,7 +25,9 @@ export interface ManifestFile {
   readonly objects: readonly LocatedManifestObject[];
 }
 
-/** Reads the file that `manifest` names. Returns null if the input is unset, or if the file is invalid and was reported. */
+/**
+ * Reads the file that `manifest` names. Returns null if the input is unset, or if the file is invalid and was reported.
+ */
 export const readManifestFileObjects = (reader: ConfigReader): ManifestFile | null => {
   const tree = getValidInput(reader, 'manifest');
   if (tree?.kind !== 'scalar') return null;

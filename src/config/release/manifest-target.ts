@@ -1,21 +1,18 @@
 // Finds the Deployment to release among the objects of `manifest`, or explains why there is none.
 
-import type { ConfigFinding } from '../../findings/position.ts';
-import { createConfigFinding } from '../../findings/position.ts';
+import { type ConfigFinding, createConfigFinding } from '../../findings/position.ts';
 import { getImageRepository } from '../../kube/objects/image-name.ts';
 import { getApiGroup } from '../../kube/objects/objects.ts';
 import { findOtherWorkloadKind, formatNotDeploymentMessage } from '../../kube/objects/other-workloads.ts';
 import type { ImageChange } from '../../model/spec.ts';
 import { asArray, asRecord, asString, isRecord } from '../../util/shape.ts';
-import type { Result } from '../../util/units.ts';
-import { ok, problem } from '../../util/units.ts';
-import type { ConfigReader } from '../text/fields.ts';
+import { ok, problem, type Result } from '../../util/units.ts';
+import type { ConfigReader } from '../reader/fields.ts';
 import { isDnsSubdomain } from '../text/names.ts';
 import type { SourcePosition } from '../text/tree.ts';
 import { describeUnexpandedVariable, findClosestName, quoteUserValue } from '../text/words.ts';
 import type { LocatedManifestObject } from './manifest-documents.ts';
-import type { ManifestFile } from './manifest-file.ts';
-import { readManifestFileObjects } from './manifest-file.ts';
+import { type ManifestFile, readManifestFileObjects } from './manifest-file.ts';
 
 const MAX_LISTED_NAMES = 10;
 

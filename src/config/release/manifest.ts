@@ -3,13 +3,11 @@
 import { getManifestPodTemplate } from '../../kube/objects/manifest.ts';
 import type { Manifest, ManifestObject } from '../../model/spec.ts';
 import { asRecord, asString } from '../../util/shape.ts';
-import type { ConfigReader } from '../text/fields.ts';
+import type { ConfigReader } from '../reader/fields.ts';
 import { quoteUserValue } from '../text/words.ts';
 import type { LocatedManifestObject } from './manifest-documents.ts';
-import type { ManifestFile } from './manifest-file.ts';
-import { readManifestFileObjects } from './manifest-file.ts';
-import type { ManifestTarget } from './manifest-target.ts';
-import { selectTargetDeployment } from './manifest-target.ts';
+import { type ManifestFile, readManifestFileObjects } from './manifest-file.ts';
+import { type ManifestTarget, selectTargetDeployment } from './manifest-target.ts';
 import { applyImagesAndCheckTemplate, copyAsJson } from './manifest-template.ts';
 import { listPodTemplateWarnings } from './manifest-warnings.ts';
 

@@ -2,7 +2,6 @@
 
 import type { RolloutPolicy, Spec, StepSpec, Until } from '../../model/spec.ts';
 import type { BasisPoints, Ms } from '../../util/units.ts';
-import { formatDurationInput } from '../text/durations.ts';
 import {
   type ConfigReader,
   getValidInput,
@@ -10,7 +9,8 @@ import {
   readBooleanInput,
   readChoiceInput,
   readDurationInput,
-} from '../text/fields.ts';
+} from '../reader/fields.ts';
+import { formatDurationInput } from '../text/durations.ts';
 import type { ReportError } from '../text/reporter.ts';
 import { splitOnCommasAndLines, type TextPart, type Tree } from '../text/tree.ts';
 import { findClosestName, formatBacktickList, quoteUserValue } from '../text/words.ts';

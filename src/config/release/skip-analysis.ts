@@ -3,8 +3,8 @@
 import type { StepSpec } from '../../model/spec.ts';
 import { ALL_TRAFFIC } from '../../util/units.ts';
 import type { InputName } from '../inputs/inputs.ts';
+import { type ConfigReader, readTextInput } from '../reader/fields.ts';
 import { MS_PER_SECOND } from '../text/durations.ts';
-import { type ConfigReader, readTextInput } from '../text/fields.ts';
 
 /**
  * With `skip-analysis`, these inputs are ignored and not rejected, so that one workflow or config file serves both

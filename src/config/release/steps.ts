@@ -1,15 +1,14 @@
 import type { RouteChoice, Spec, StepSpec } from '../../model/spec.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../util/units.ts';
 import { STEP_KEYS } from '../inputs/config-file-shape.ts';
-import type { InputName } from '../inputs/inputs.ts';
 import {
   DEFAULT_BLUE_GREEN_PERCENTAGE,
   DEFAULT_REPLICAS_WEIGHT_PERCENTAGES,
   DEFAULT_WEIGHT_PERCENTAGES,
   getInputDefinition,
+  type InputName,
 } from '../inputs/inputs.ts';
-import { formatDurationInput, MS_PER_SECOND, parseDuration } from '../text/durations.ts';
-import { reportUnknownKeys } from '../text/entry-keys.ts';
+import { reportUnknownKeys } from '../reader/entry-keys.ts';
 import {
   type ConfigReader,
   getDefaultDuration,
@@ -19,9 +18,9 @@ import {
   readDurationInput,
   readOptionalChoiceInput,
   rejectInputIfSet,
-} from '../text/fields.ts';
-import type { ScalarTree } from '../text/tree.ts';
-import { type MapTree, type SourcePosition, splitOnCommasAndLines } from '../text/tree.ts';
+} from '../reader/fields.ts';
+import { formatDurationInput, MS_PER_SECOND, parseDuration } from '../text/durations.ts';
+import { type MapTree, type ScalarTree, type SourcePosition, splitOnCommasAndLines } from '../text/tree.ts';
 import { quoteUserValue } from '../text/words.ts';
 import { withZeroWeightMatchStep } from './cohort.ts';
 import { findWeightOrderProblem, formatWeightInput, parseWeightInput, readWeightList } from './weights.ts';

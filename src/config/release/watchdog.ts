@@ -1,7 +1,13 @@
 import type { WatchdogSpec } from '../../model/spec.ts';
 import { findImageProblem } from '../hints/image.ts';
-import { type ConfigReader, getScalarInput, locateInput, readDurationInput, rejectInputIfSet } from '../text/fields.ts';
-import { readObjectNameInput } from '../text/object-names.ts';
+import {
+  type ConfigReader,
+  getScalarInput,
+  locateInput,
+  readDurationInput,
+  rejectInputIfSet,
+} from '../reader/fields.ts';
+import { readObjectNameInput } from '../reader/object-names.ts';
 import { quoteUserValue } from '../text/words.ts';
 
 const DIGEST_SUFFIX = /@sha256:[0-9a-f]{64}$/;

@@ -51,7 +51,9 @@ export const parseDuration = (text: string, minMs: Ms, maxMs: Ms = MAX_DURATION_
   return ok(duration);
 };
 
-/** Parses a duration from the table of inputs. Throws if it is invalid, because that is a bug and not a user's error. */
+/**
+ * Parses a duration from the table of inputs. Throws if it is invalid, because that is a bug and not a user's error.
+ */
 export const parseDurationConstant = (text: string): Ms => {
   const duration = parseMilliseconds(text);
   if (duration === null) throw new Error(`Invalid duration in the table of inputs: ${text}`);

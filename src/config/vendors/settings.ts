@@ -3,9 +3,8 @@
 import type { ProviderKind } from '../../model/provider-kind.ts';
 import type { ProviderSpec } from '../../model/providers-spec.ts';
 import type { Ms } from '../../util/units.ts';
+import { type ConfigReader, getScalarInput, locateInput } from '../reader/fields.ts';
 import { formatDurationInput, MS_PER_HOUR, MS_PER_MINUTE, parseDuration } from '../text/durations.ts';
-import type { ConfigReader } from '../text/fields.ts';
-import { getScalarInput, locateInput } from '../text/fields.ts';
 import { stripSurroundingQuotes } from '../text/quotes.ts';
 import { formatBacktickList, suggestClosestName } from '../text/words.ts';
 

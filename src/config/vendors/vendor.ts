@@ -1,7 +1,6 @@
 import type { ProviderKind, ProviderSettings } from '../../model/provider-kind.ts';
 import type { PrometheusSpec, ProviderSpec } from '../../model/providers-spec.ts';
-import type { InputName } from '../inputs/inputs.ts';
-import { VENDOR_INPUTS } from '../inputs/inputs.ts';
+import { type InputName, VENDOR_INPUTS } from '../inputs/inputs.ts';
 import { readCloudAuth } from '../providers/auth.ts';
 import { API_SERVER_CONSUMED_HEADER, readCaCertificates } from '../providers/prometheus.ts';
 import {
@@ -10,7 +9,7 @@ import {
   sendsCredentialsUnencrypted,
 } from '../providers/prometheus-address.ts';
 import { type Header, readHeadersInput } from '../providers/prometheus-headers.ts';
-import { type ConfigReader, getScalarInput, getValidInput, locateInput, rejectInputIfSet } from '../text/fields.ts';
+import { type ConfigReader, getScalarInput, getValidInput, locateInput, rejectInputIfSet } from '../reader/fields.ts';
 import { findClosestName, formatBacktickList } from '../text/words.ts';
 import { readVendorSettings } from './settings.ts';
 

@@ -119,7 +119,7 @@ describe('the input table', () => {
     expect(result.warnings.filter(({ at }) => at !== undefined).map(formatFindingWithPosition)).toEqual([]);
   });
 
-  // These defaults are excluded: setting `min-requests` also makes it apply to each step, and the notifiers add their URLs.
+  // Setting `min-requests` also makes it apply to each step, and the notifiers add their default URLs themselves.
   const inputsWithDefault = INPUTS.filter(
     ({ name, defaultValue }) => defaultValue !== null && !['min-requests', 'slack-url', 'pagerduty-url'].includes(name),
   );

@@ -1,14 +1,12 @@
 import { getInputPosition } from '../../findings/position.ts';
 import type { FindConversions } from '../../kube/manifests/read.ts';
 import type { Ms } from '../../util/units.ts';
-import type { InputChoice, InputName, InputNameWith } from '../inputs/inputs.ts';
-import { getInputDefinition } from '../inputs/inputs.ts';
-import { MAX_DURATION_MS, MS_PER_SECOND, parseDuration, parseDurationConstant } from './durations.ts';
-import type { WorkspaceFileResult } from './path.ts';
-import type { ConfigReporter } from './reporter.ts';
-import type { MapTree, SourcePosition } from './tree.ts';
-import { findMapEntry, type ScalarTree, type Tree } from './tree.ts';
-import { quoteUserValue, suggestClosestName } from './words.ts';
+import { getInputDefinition, type InputChoice, type InputName, type InputNameWith } from '../inputs/inputs.ts';
+import { MAX_DURATION_MS, MS_PER_SECOND, parseDuration, parseDurationConstant } from '../text/durations.ts';
+import type { WorkspaceFileResult } from '../text/path.ts';
+import type { ConfigReporter } from '../text/reporter.ts';
+import { findMapEntry, type MapTree, type ScalarTree, type SourcePosition, type Tree } from '../text/tree.ts';
+import { quoteUserValue, suggestClosestName } from '../text/words.ts';
 
 /** The value of an input, and whether it came from the workflow or from the config file. */
 export interface InputValue {

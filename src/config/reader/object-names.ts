@@ -1,15 +1,16 @@
 // Reads the inputs that name a Kubernetes object, such as `deployment`, `service` and `namespace`.
 
-import type { OtherWorkload } from '../../kube/objects/other-workloads.ts';
-import { findOtherWorkloadKind, formatNotDeploymentMessage } from '../../kube/objects/other-workloads.ts';
+import {
+  findOtherWorkloadKind,
+  formatNotDeploymentMessage,
+  type OtherWorkload,
+} from '../../kube/objects/other-workloads.ts';
 import type { InputName } from '../inputs/inputs.ts';
-import { findRandomLookingStrings } from './credentials.ts';
-import type { ConfigReader } from './fields.ts';
-import { getValidInput, readTextInput } from './fields.ts';
-import type { NameForm } from './names.ts';
-import { findObjectNameProblem, readObjectName } from './names.ts';
-import { withDefaultRule } from './reporter.ts';
-import { quoteUserValue } from './words.ts';
+import { findRandomLookingStrings } from '../text/credentials.ts';
+import { findObjectNameProblem, type NameForm, readObjectName } from '../text/names.ts';
+import { withDefaultRule } from '../text/reporter.ts';
+import { quoteUserValue } from '../text/words.ts';
+import { type ConfigReader, getValidInput, readTextInput } from './fields.ts';
 
 /**
  * The kind prefixes that each input accepts, as kubectl prints and accepts them, for example

@@ -1,10 +1,9 @@
 // Checks the keys of an entry in `metrics`, `steps`, `checks` or `load`.
 
-import type { ListEntryKind } from '../hints/input-aliases.ts';
-import { findKeyAliasAdvice } from '../hints/input-aliases.ts';
-import type { ReportError } from './reporter.ts';
-import type { MapTree } from './tree.ts';
-import { findClosestName, quoteUserValue, suggestClosestName } from './words.ts';
+import { findKeyAliasAdvice, type ListEntryKind } from '../hints/input-aliases.ts';
+import type { ReportError } from '../text/reporter.ts';
+import type { MapTree } from '../text/tree.ts';
+import { findClosestName, quoteUserValue, suggestClosestName } from '../text/words.ts';
 
 /** Reports each key of a map that is not in `validKeys`, with a suggestion. */
 export const reportUnknownKeys = (
