@@ -16,7 +16,7 @@ import {
 import { parseNameList } from './fleet/settings.ts';
 import { findInputAliasAdvice } from './hints/input-aliases.ts';
 import { FILE_KEY_NAMES } from './inputs/config-file-shape.ts';
-import { findInputDefinition, INPUTS } from './inputs/inputs.ts';
+import { findInputDefinition, INPUT_NAMES, type InputTexts } from './inputs/inputs.ts';
 import { hasUrlCredentials } from './providers/prometheus-address.ts';
 import { stripSurroundingQuotes } from './text/quotes.ts';
 import {
@@ -53,16 +53,13 @@ export interface ConfigFileResult {
   readonly service?: ServiceOverrides | undefined;
 }
 
-type Inputs = Readonly<Record<string, string>>;
-
 const CREDENTIAL_KEY = /token|password|passwd|secret|credential|authorization|bearer|api-?key|private-?key|headers?$/i;
-const INPUT_NAMES = INPUTS.map((input) => input.name);
 
 /**
  * Parses the config file, and applies the overrides for the environment and service that the inputs select. Keys that
  * the file may not set are reported as errors.
  */
-export const parseConfigFile = (file: ConfigFile, inputs: Inputs = {}): ConfigFileResult => {
+export const parseConfigFile = (file: ConfigFile, inputs: InputTexts = {}): ConfigFileResult => {
   const { tree, issues } = file.parsed ?? parseYaml(file.path, file.text, '');
   const start: SourcePosition = { file: file.path, line: 1, column: 1, path: '' };
   const emptyMap: MapTree = { kind: 'map', entries: [], place: start };
@@ -81,52 +78,56 @@ export const parseConfigFile = (file: ConfigFile, inputs: Inputs = {}): ConfigFi
 };
 
 /** Returns the `environment` input, or the empty string if it is unset. */
-export const getRequestedEnvironment = (inputs: Inputs): string =>
-  stripSurroundingQuotes(inputs['environment'] ?? '').trim();
+export const getRequestedEnvironment = (inputs: InputTexts): string =>
+  stripSurroundingQuotes(inputs.environment ?? '').trim();
 
-const getRequestedDeployment = (inputs: Inputs, defaults: readonly YamlMapEntry[]): string => {
+const getRequestedDeployment = (inputs: InputTexts, defaults: readonly YamlMapEntry[]): string => {
   const fileValue = defaults.find(({ key }) => key === 'deployment')?.value;
-  return inputs['deployment']?.trim() || (fileValue?.kind === 'scalar' ? fileValue.text.trim() : '');
+  return inputs.deployment?.trim() || (fileValue?.kind === 'scalar' ? fileValue.text.trim() : '');
 };
 
-const isRunOrPlanCommand = (inputs: Inputs): boolean =>
-  /^(?:run|plan|)$/i.test(stripSurroundingQuotes(inputs['command'] ?? '').trim());
+const isRunOrPlanCommand = (inputs: InputTexts): boolean =>
+  /^(?:run|plan|)$/i.test(stripSurroundingQuotes(inputs.command ?? '').trim());
 
 /**
  * Merges the layers of the config file. Each overrides the one before: the top level, its environment, the service, and
  * the service's environment.
  */
-const mergeConfigLayers = (tree: MapTree, text: string, inputs: Inputs): ConfigFileResult => {
-  const environment = getRequestedEnvironment(inputs);
-  const { all, chosen, issues } = readEnvironmentOverrides(tree, environment);
+const mergeConfigLayers = (tree: MapTree, text: string, inputs: InputTexts): ConfigFileResult => {
+  const topLevel = tree.entries.filter(({ key }) => key !== ENVIRONMENTS_KEY && key !== SERVICES_KEY);
+
+  const environmentName = getRequestedEnvironment(inputs);
+  const environments = readEnvironmentOverrides(tree, environmentName);
+  const environmentLayer = environments.selectedEntries ?? [];
+  let entries = applyOverrides(topLevel, environmentLayer, text);
+
   const services = readServicesSection(
     tree,
-    all.map(({ name }) => name),
+    environments.all.map(({ name }) => name),
   );
-  const base = tree.entries.filter(({ key }) => key !== ENVIRONMENTS_KEY && key !== SERVICES_KEY);
-  const defaults = applyOverrides(base, chosen ?? [], text);
-  const deployment = getRequestedDeployment(inputs, defaults);
-  const service = services.all.find(({ name }) => isSameDeploymentName(name, deployment));
-  const serviceLayers = [
-    service,
-    service?.environments.find(({ name }) => isSameEnvironmentName(name, environment)),
-  ].map((layer) => layer?.entries ?? []);
-  const allowlist = parseAllowedConfigKeys(inputs['config-keys']);
-  const writtenEntries = [...base, ...(chosen ?? []), ...serviceLayers.flat()];
+  const deployment = getRequestedDeployment(inputs, entries);
   const selectionIssues = checkServiceSelection(services, deployment, isRunOrPlanCommand(inputs));
-  const entries = serviceLayers.reduce((lowerLayers, layer) => applyOverrides(lowerLayers, layer, text), defaults);
-  const isSelectionInvalid = chosen === null || (deployment === '' && selectionIssues.length > 0);
+  const service = services.all.find(({ name }) => isSameDeploymentName(name, deployment));
+  const serviceLayer = service?.entries ?? [];
+  const serviceEnvironmentLayer =
+    service?.environments.find(({ name }) => isSameEnvironmentName(name, environmentName))?.entries ?? [];
+  entries = applyOverrides(entries, serviceLayer, text);
+  entries = applyOverrides(entries, serviceEnvironmentLayer, text);
+
+  const allowlist = parseAllowedConfigKeys(inputs['config-keys']);
+  const writtenEntries = [...topLevel, ...environmentLayer, ...serviceLayer, ...serviceEnvironmentLayer];
+  const isSelectionInvalid = environments.selectedEntries === null || (deployment === '' && selectionIssues.length > 0);
   return {
     tree: isSelectionInvalid ? null : { ...tree, entries: entries.filter(({ key }) => allowlist.keys.includes(key)) },
     issues: [
-      issues,
-      services.issues,
-      selectionIssues,
-      allowlist.issues,
-      checkConfigKeys(writtenEntries, allowlist.keys),
-      checkCommittedCredentials(writtenEntries),
-    ].flat(),
-    environments: all,
+      ...environments.issues,
+      ...services.issues,
+      ...selectionIssues,
+      ...allowlist.issues,
+      ...checkConfigKeys(writtenEntries, allowlist.keys),
+      ...checkCommittedCredentials(writtenEntries),
+    ],
+    environments: environments.all,
     services: services.all,
     service,
   };
@@ -135,14 +136,16 @@ const mergeConfigLayers = (tree: MapTree, text: string, inputs: Inputs): ConfigF
 const checkConfigKeys = (
   writtenEntries: readonly YamlMapEntry[],
   allowedKeys: readonly string[],
-): readonly ConfigFinding[] =>
-  writtenEntries.flatMap((entry) => {
-    const keyError = findMisplacedSectionProblem(entry) ?? findInvalidKeyProblem(entry);
-    const message = keyError ?? findDisallowedKeyProblem(entry, allowedKeys);
-    return message === null
-      ? []
-      : [createConfigFinding(keyError === null ? 'config-key-fixed' : 'invalid-config-key', entry.place, message)];
-  });
+): readonly ConfigFinding[] => {
+  const issues: ConfigFinding[] = [];
+  for (const entry of writtenEntries) {
+    const keyProblem = findMisplacedSectionProblem(entry) ?? findInvalidKeyProblem(entry);
+    if (keyProblem !== null) issues.push(createConfigFinding('invalid-config-key', entry.place, keyProblem));
+    else if (!allowedKeys.includes(entry.key))
+      issues.push(createConfigFinding('config-key-fixed', entry.place, describeDisallowedKey(entry.key, allowedKeys)));
+  }
+  return issues;
+};
 
 const findMisplacedSectionProblem = ({ key, value }: YamlMapEntry): string | null => {
   if (key === ENVIRONMENTS_KEY)
@@ -159,10 +162,8 @@ const findMisplacedSectionProblem = ({ key, value }: YamlMapEntry): string | nul
   return `${problem}. Did you mean \`${isEnvironments ? ENVIRONMENTS_KEY : SERVICES_KEY}\`?`;
 };
 
-const findDisallowedKeyProblem = ({ key }: YamlMapEntry, allowedKeys: readonly string[]): string | null =>
-  allowedKeys.includes(key)
-    ? null
-    : `\`${key}\` cannot be set here. The workflow's \`config-keys\` allows ${formatBacktickList(allowedKeys) || 'nothing'} in this file. Remove the key`;
+const describeDisallowedKey = (key: string, allowedKeys: readonly string[]): string =>
+  `\`${key}\` cannot be set here. The workflow's \`config-keys\` allows ${formatBacktickList(allowedKeys) || 'nothing'} in this file. Remove the key`;
 
 /**
  * Detects that the config file is really a manifest, a workflow or a `with:` block, to report one error instead of one
@@ -183,13 +184,13 @@ const findWrongFileTypeProblem = ({ entries }: MapTree): string | null => {
  * Credentials in the config file are reported even if an input overrides the key, because the value is committed to the
  * repository.
  */
-const checkCommittedCredentials = (entries: readonly YamlMapEntry[]): readonly ConfigFinding[] =>
-  entries.flatMap(({ key, value }) => {
-    if (key !== 'prometheus' || value.kind !== 'scalar' || !hasUrlCredentials(value.text)) return [];
-    const message =
-      'URLs in the config file must not contain credentials. Pass the URL or `prometheus-headers` as an input, from a secret';
-    return [createConfigFinding('credentials-in-config-file', value.place, message)];
-  });
+const checkCommittedCredentials = (entries: readonly YamlMapEntry[]): readonly ConfigFinding[] => {
+  const message =
+    'URLs in the config file must not contain credentials. Pass the URL or `prometheus-headers` as an input, from a secret';
+  return entries
+    .filter(({ key, value }) => key === 'prometheus' && value.kind === 'scalar' && hasUrlCredentials(value.text))
+    .map(({ value }) => createConfigFinding('credentials-in-config-file', value.place, message));
+};
 
 const findInvalidKeyProblem = (entry: YamlMapEntry): string | null => {
   const definition = findInputDefinition(entry.key);

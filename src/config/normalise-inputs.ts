@@ -1,77 +1,25 @@
-// Normalises the different ways to write an input: surrounding quotes, list syntax, shorthands and boolean synonyms.
-import { asArray, asRecord, asString, isRecord } from '../util/shape.ts';
-import { parseThresholdInQueryUnit } from './hints/numbers.ts';
-import { findInputDefinition } from './inputs/inputs.ts';
+// Normalises the different ways to write an input: surrounding quotes, list syntax and boolean synonyms.
+
+import { findInputDefinition, type InputName } from './inputs/inputs.ts';
+import { extractImagesFromJson } from './release/build-output.ts';
 import { stripSurroundingQuotes } from './text/quotes.ts';
-import {
-  createInputTree,
-  type ListTree,
-  type MapTree,
-  mapTreePositions,
-  parseEmbeddedYaml,
-  parseYaml,
-  type ScalarTree,
-  type SourcePosition,
-  splitOnCommasAndLines,
-  type Tree,
-  type YamlMapEntry,
-} from './text/tree.ts';
-
-/**
- * Extracts images from the JSON that build tools print, as `IMAGE` or `CONTAINER=IMAGE`. Returns null if it has none.
- * These formats are supported:
- *
- * - The `json` output of docker/metadata-action, which has `tags`: https://github.com/docker/metadata-action#outputs
- * - The `metadata` output of docker/build-push-action, which has a comma-separated `image.name` and
- * `containerimage.digest`: https://docs.docker.com/reference/cli/docker/buildx/build/#metadata-file
- * - The `metadata` output of docker/bake-action, which has the same fields for each target:
- * https://docs.docker.com/reference/cli/docker/buildx/bake/#metadata-file
- * - A map from container names to images, written by the user.
- */
-const extractImagesFromJson = (text: string): readonly string[] | null => {
-  const content = parseJsonOrNull(text);
-  if (!isRecord(content)) return null;
-  const topLevelImages = extractImagesFromBuildMetadata(content);
-  if (topLevelImages !== null) return topLevelImages;
-  const members = Object.entries(content).map(([name, value]) => ({
-    name,
-    images: asString(value) ?? extractImagesFromBuildMetadata(value),
-  }));
-  const imageLines = members.flatMap(({ name, images }) => {
-    // The name of a single bake target is not used as a container name, because it may just be `default`.
-    const isSingleTarget = members.length === 1 && typeof images !== 'string';
-    return (typeof images === 'string' ? [images] : (images ?? [])).map((image) =>
-      isSingleTarget ? image : `${name}=${image}`,
-    );
-  });
-  return imageLines.length === 0 ? null : imageLines;
-};
-
-const parseJsonOrNull = (text: string): unknown => {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return null;
-  }
-};
-
-const extractImagesFromBuildMetadata = (value: unknown): readonly string[] | null => {
-  const { tags, 'image.name': names, 'containerimage.digest': digest } = asRecord(value);
-  const pushedTags = asArray(tags).flatMap((tag) => asString(tag) ?? []);
-  if (pushedTags.length > 0) return pushedTags;
-  const digestSuffix = asString(digest) === null ? '' : `@${asString(digest)}`;
-  return (
-    asString(names)
-      ?.split(',')
-      .map((name) => `${name.trim()}${digestSuffix}`) ?? null
-  );
-};
+import { createInputTree, type ListTree, parseYaml, type Tree } from './text/tree.ts';
 
 /**
  * These inputs accept a list, both in the config file and in the workflow. In a workflow it is the result of
  * `toJSON(…)`, or lines that start with `- `.
  */
-const LIST_INPUTS = ['image', 'apply', 'followers', 'migrations', 'route', 'weights', 'allow', 'copy', 'approvers'];
+const LIST_INPUTS: readonly string[] = [
+  'image',
+  'apply',
+  'followers',
+  'migrations',
+  'route',
+  'weights',
+  'allow',
+  'copy',
+  'approvers',
+] satisfies InputName[];
 const LIST_SYNTAX = /^\s*(?:\[[\s\S]*\]|(?:-\s+\S.*\s*)+)$/;
 
 /**
@@ -92,100 +40,6 @@ export const parseInputText = (name: string, text: string): Tree => {
   const list =
     LIST_INPUTS.includes(name) && LIST_SYNTAX.test(unquotedText) ? parseScalarList(name, unquotedText) : null;
   return list ?? normaliseChoiceValue(name, createInputTree(name, unquotedText));
-};
-
-/**
- * The inputs whose value is a YAML list of maps. They are parsed as YAML, with line and column numbers relative to the
- * input.
- */
-export const YAML_INPUTS = ['metrics', 'steps', 'checks', 'load'];
-
-/**
- * Converts other unambiguous forms of a YAML input to a list of maps: a single entry without `- `, a repeated input
- * name, or bare words and numbers.
- */
-export const normaliseYamlListInput = (name: string, tree: Tree): Tree => {
-  if (!YAML_INPUTS.includes(name)) return tree;
-  const parsedTree = (tree.kind === 'scalar' ? parseEmbeddedYaml(tree) : null) ?? tree;
-  const [firstEntry, ...otherEntries] = parsedTree.kind === 'map' ? parsedTree.entries : [];
-  if (firstEntry?.key === name && otherEntries.length === 0)
-    return normaliseYamlListInput(name, mapTreePositions(firstEntry.value, createRepeatedKeyStripper(name)));
-  const expandShorthand = (item: Tree): readonly Tree[] =>
-    item.kind === 'scalar' ? (SHORTHAND_EXPANDERS[name]?.(item) ?? [item]) : [item];
-  const items =
-    parsedTree.kind === 'list'
-      ? parsedTree.items
-      : parsedTree.kind === 'map'
-        ? [toFirstListItem(name, parsedTree)]
-        : expandShorthand(parsedTree);
-  if (parsedTree.kind === 'scalar' && items[0] === parsedTree) return parsedTree;
-  const expandedItems = items
-    .flatMap(expandShorthand)
-    .map((item) => (name === 'checks' && item.kind === 'map' ? normaliseCheckEntry(item) : item));
-  return { kind: 'list', items: expandedItems.map(coerceEntryValues), place: parsedTree.place };
-};
-
-const createRepeatedKeyStripper =
-  (name: string) =>
-  (place: SourcePosition): SourcePosition => ({ ...place, path: place.path.replace(`${name}.${name}`, name) });
-
-const toFirstListItem = (name: string, tree: MapTree): Tree =>
-  mapTreePositions(tree, (place) => ({ ...place, path: `${name}[0]${place.path.slice(name.length)}` }));
-
-const buildSingleEntryMap = (key: string, tree: ScalarTree, value: string | number, place: SourcePosition): MapTree => {
-  const scalar = { ...tree, value, text: String(value), place };
-  return { kind: 'map', entries: [{ key, place, value: scalar }], place };
-};
-
-/** Expands a bare word, as in `metrics: auto` or `- auto`, to a `preset` entry. */
-const expandPresetShorthand = (tree: ScalarTree): readonly MapTree[] | null =>
-  /^[a-z][a-z-]*$/i.test(tree.text.trim()) ? [buildSingleEntryMap('preset', tree, tree.text.trim(), tree.place)] : null;
-
-/** Expands bare numbers, as in `steps: 10, 50` or `- 10`, to steps with that weight and the default interval. */
-const expandWeightShorthand = (tree: ScalarTree): readonly MapTree[] | null => {
-  const parts = splitOnCommasAndLines(tree);
-  return parts.length > 0 && parts.every(({ text }) => /^\d+(?:\.\d+)?%?$/.test(text))
-    ? parts.map(({ text, place }) => buildSingleEntryMap('weight', tree, text, place))
-    : null;
-};
-
-const NUMERIC_KEYS = [
-  'rate',
-  'min-size',
-  'status',
-  'min',
-  'max',
-  'bound',
-  'burn-rate',
-  'failure-limit',
-  'failed-checks',
-];
-const BOOLEAN_KEYS = ['latency', 'dry-run', 'approval'];
-
-/**
- * Converts the string values in a list entry to numbers and booleans, because templates often quote them, as in `max:
- * "0.05"`.
- */
-const coerceEntryValues = (item: Tree): Tree =>
-  item.kind === 'map'
-    ? { ...item, entries: item.entries.map((entry) => ({ ...entry, value: coerceFieldValue(entry, item) })) }
-    : item;
-
-/** Treats an SLO number of 1 or more as a percentage. For example, Sloth writes objectives as `slo: 99.9`. */
-const coerceSloToPercentage = (tree: Tree): Tree => {
-  if (tree.kind !== 'scalar' || !/^\d{1,2}(?:\.\d+)?$/.test(tree.text.trim()) || Number(tree.text) < 1) return tree;
-  const text = `${tree.text.trim()}%`;
-  return { ...tree, value: text, text };
-};
-
-const coerceFieldValue = ({ key, value: tree }: YamlMapEntry, item: MapTree): Tree => {
-  if (key === 'slo') return coerceSloToPercentage(tree);
-  if (tree.kind !== 'scalar' || typeof tree.value !== 'string') return tree;
-  const text = tree.value.trim();
-  const number = NUMERIC_KEYS.includes(key) ? parseThresholdInQueryUnit(key, text, item) : null;
-  if (number !== null) return { ...tree, value: number, text };
-  const flag = BOOLEAN_KEYS.includes(key) ? findMatchingChoice(text.toLowerCase(), ['true', 'false']) : null;
-  return flag === null ? tree : { ...tree, value: flag === 'true', text: flag };
 };
 
 /** Parses text as a YAML list of scalars. Returns null if it only looks like one, so that it is read as plain text. */
@@ -223,99 +77,7 @@ const BOOLEAN_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
 /** Removes spaces and punctuation, so that `Blue/Green`, `dry_run` and `100%` match their valid choices. */
 const stripSeparators = (text: string): string => text.replaceAll(/[\s_/%-]/g, '');
 
-const findMatchingChoice = (lowerCaseText: string, choices: readonly string[]): string | null =>
+export const findMatchingChoice = (lowerCaseText: string, choices: readonly string[]): string | null =>
   [lowerCaseText, ...(BOOLEAN_SYNONYMS[lowerCaseText] ?? [])].find((word) => choices.includes(word)) ??
   choices.find((word) => stripSeparators(word) === stripSeparators(lowerCaseText)) ??
   null;
-
-/** Matches the separator between two check paths: whitespace, or a comma that is not part of a path. */
-const PATH_SEPARATOR = /,?\s+|,(?=\/)|,$/;
-const GET_OR_HEAD = /^(?:GET|HEAD)$/i;
-const HEAD_AS_GET_WARNING = '`HEAD` checks are sent as `GET`. Remove the method';
-/** Matches a path with a port, such as `:8080/healthz`, as copied from a probe or a port-forward URL. */
-const PORT_AND_PATH = /^(?:https?:\/\/localhost)?:([\w-]+)(\/.*)$/i;
-
-const buildStringEntry = (key: string, tree: ScalarTree, text: string): YamlMapEntry => ({
-  key,
-  place: tree.place,
-  value: { ...tree, value: text, text },
-});
-
-/** Matches a pasted curl or wget command. Only its URL is kept, and is then validated as a check's path. */
-const CURL_OR_WGET_COMMAND = /^\s*(?:curl|wget)\s.*?(https?:\/\/[^\s"']+).*$/gm;
-
-/**
- * A curl or wget command is never converted to a valid check, because it may send or expect more than a check supports.
- */
-const hasCurlOrWgetCommand = ({ text }: ScalarTree): boolean => text.search(CURL_OR_WGET_COMMAND) >= 0;
-
-/** Expands bare paths in `checks`, separated by whitespace or commas, to entries with a `path` key. */
-const expandCheckPathShorthand = (tree: ScalarTree): readonly MapTree[] =>
-  tree.text
-    .replace(CURL_OR_WGET_COMMAND, '$1')
-    .split(PATH_SEPARATOR)
-    .filter((word) => word !== '')
-    .flatMap((path, index, words): readonly MapTree[] => {
-      if (GET_OR_HEAD.test(path)) return [];
-      const isHead = words[index - 1]?.toUpperCase() === 'HEAD';
-      const [, port, pathAfterPort] = (hasCurlOrWgetCommand(tree) ? null : PORT_AND_PATH.exec(path)) ?? [];
-      const entries =
-        port === undefined || pathAfterPort === undefined
-          ? [buildStringEntry('path', tree, path)]
-          : [buildStringEntry('path', tree, pathAfterPort), buildStringEntry('port', tree, port)];
-      return [{ kind: 'map', entries, place: tree.place, ...(isHead && { warning: HEAD_AS_GET_WARNING }) }];
-    });
-
-/**
- * Expands `load` shorthands such as `/a /b` or `POST /cart`. The HTTP method is always kept, because the request may be
- * a write.
- */
-const expandLoadShorthand = (tree: ScalarTree): readonly MapTree[] | null => {
-  const matches = [...tree.text.matchAll(/(?:\b([A-Za-z]+)\s+(?=\/))?(\S+?),?(?=\s|$)/g)];
-  if (typeof tree.value !== 'string' || matches.length === 0) return null;
-  return matches.map(([, method, path = '']) => ({
-    kind: 'map',
-    entries: [
-      buildStringEntry('path', tree, path),
-      ...(method === undefined ? [] : [buildStringEntry('method', tree, method)]),
-    ],
-    place: tree.place,
-  }));
-};
-
-/**
- * Converts a container probe's `httpGet` to the keys of a check. An HTTPS scheme becomes part of the port, as in
- * `https:8443`, and unknown schemes are left for validation to reject.
- */
-const convertHttpProbeToCheckEntries = ({ entries }: MapTree): readonly YamlMapEntry[] => {
-  const [scheme, port] = ['scheme', 'port'].map((name) => entries.find(({ key }) => key === name)?.value);
-  const schemeName = scheme?.kind === 'scalar' ? scheme.text.toLowerCase() : null;
-  const entriesWithoutScheme = entries.filter(({ key }) => key !== 'scheme');
-  if (schemeName === 'http') return entriesWithoutScheme;
-  if (schemeName !== 'https' || port?.kind !== 'scalar') return entries;
-  return entriesWithoutScheme.map((entry) =>
-    entry.key === 'port' ? buildStringEntry('port', port, `https:${port.text}`) : entry,
-  );
-};
-
-/** Normalises two alternative forms of a check: a container probe's `httpGet: {path, port}`, and `/healthz: 200`. */
-const normaliseCheckEntry = (check: MapTree): MapTree => {
-  const entries = check.entries.flatMap((entry): readonly YamlMapEntry[] => {
-    const { key, value, place } = entry;
-    if (key === 'httpGet' && value.kind === 'map') return convertHttpProbeToCheckEntries(value);
-    if (!key.startsWith('/') || value.kind !== 'scalar') return [entry];
-    return [
-      { key: 'path', place, value: { ...value, value: key, text: key, place } },
-      ...(value.value === null ? [] : [{ key: 'status', place, value }]),
-    ];
-  });
-  return { ...check, entries };
-};
-
-/** Maps each YAML list input to the function that expands its scalar shorthand into entries. */
-const SHORTHAND_EXPANDERS: Readonly<Record<string, (tree: ScalarTree) => readonly MapTree[] | null>> = {
-  metrics: expandPresetShorthand,
-  steps: expandWeightShorthand,
-  checks: expandCheckPathShorthand,
-  load: expandLoadShorthand,
-};

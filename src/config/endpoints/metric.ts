@@ -4,7 +4,8 @@ import { findPlaceholders, findUnclosedPlaceholders } from '../../model/placehol
 import { type ConfiguredMetric, hasRelativeThreshold, PLACEHOLDERS } from '../../model/spec.ts';
 import { parseJsonPath } from '../../util/json-path.ts';
 import type { MetricFields } from '../metrics/metric-fields.ts';
-import { type ConfigReporter, findMapEntry, type MapTree } from '../text/tree.ts';
+import type { ConfigReporter } from '../text/reporter.ts';
+import { findMapEntry, type MapTree } from '../text/tree.ts';
 import { quoteUserValue, suggestClosestName } from '../text/words.ts';
 import { findMetricUrlProblem } from './web.ts';
 
@@ -37,17 +38,15 @@ const readTemplatedField = (
   const node = scalar(key);
   if (node === null) return '';
   const text = node.text.trim();
-  const errors = [
-    ...(text === '' || text.length > MAX_FIELD_LENGTH ? [`Expected 1 to ${MAX_FIELD_LENGTH} characters`] : []),
-    ...findPlaceholders(text).flatMap(({ name }) =>
-      allowedPlaceholders.includes(name)
-        ? []
-        : [`Unknown placeholder ${quoteUserValue(name)}${suggestClosestName(name, allowedPlaceholders)}`],
-    ),
-    ...(findUnclosedPlaceholders(text).length > 0 ? ['A `{{` has no closing `}}`'] : []),
-  ];
-  for (const message of errors.length > 0 ? errors : [findProblem(text)])
-    if (message !== null) report(node.place, message);
+  const errors: string[] = [];
+  if (text === '' || text.length > MAX_FIELD_LENGTH) errors.push(`Expected 1 to ${MAX_FIELD_LENGTH} characters`);
+  for (const { name } of findPlaceholders(text))
+    if (!allowedPlaceholders.includes(name))
+      errors.push(`Unknown placeholder ${quoteUserValue(name)}${suggestClosestName(name, allowedPlaceholders)}`);
+  if (findUnclosedPlaceholders(text).length > 0) errors.push('A `{{` has no closing `}}`');
+  const formatProblem = errors.length === 0 ? findProblem(text) : null;
+  if (formatProblem !== null) errors.push(formatProblem);
+  for (const message of errors) report(node.place, message);
   return text;
 };
 
@@ -87,10 +86,10 @@ const INCOMPATIBLE_KEYS: Readonly<Record<string, readonly string[]>> = {
 
 /** Reads a metric's `url` or `external` source. Returns null if the metric has neither key. */
 export const readMetricEndpoint = (fields: MetricFields): MetricEndpoint | null => {
-  const { tree, report, placeOf } = fields;
+  const { tree, report, locateKey } = fields;
   const sourceKey = hasKey(tree, 'external') ? 'external' : 'url';
   if (sourceKey === 'url' && hasKey(tree, 'labels'))
-    report(placeOf('labels'), '`labels` is only valid with `external`');
+    report(locateKey('labels'), '`labels` is only valid with `external`');
   if (!isEndpointMetric(tree)) return null;
   const usageHint =
     sourceKey === 'url'
@@ -121,7 +120,7 @@ const usesPlaceholder = (text: string, names: readonly string[]): boolean =>
 export const attachMetricEndpoint = (
   metric: ConfiguredMetric,
   endpoint: MetricEndpoint,
-  { tree, placeOf }: MetricFields,
+  { tree, locateKey }: MetricFields,
   { reportIneffectiveGate, warn }: ConfigReporter,
 ): ConfiguredMetric => {
   const urlOrLabels = endpoint.kind === 'web' ? endpoint.url : endpoint.labels;
@@ -136,7 +135,7 @@ export const attachMetricEndpoint = (
   if (metric.kind === 'counted' && usesPlaceholder(urlOrLabels, ['window']))
     reportIneffectiveGate(
       'endpoint-window-as-total',
-      placeOf('url'),
+      locateKey('url'),
       '`requests` and `failures` must be cumulative counters. Use `query` for a value over `{{window}}`',
     );
   if (

@@ -1,11 +1,10 @@
-import { getInputPosition } from '../../findings/position.ts';
 import { hasPathTraversal, isUnderWebUrl, parseServiceAddress, type WebSpec } from '../../model/endpoint.ts';
 import type { SourcesSpec } from '../../model/providers-spec.ts';
 import type { ConfiguredMetric } from '../../model/spec.ts';
 import { API_SERVER_CONSUMED_HEADER, readCaCertificates } from '../providers/prometheus.ts';
 import { sendsCredentialsUnencrypted } from '../providers/prometheus-address.ts';
 import { readHeadersInput } from '../providers/prometheus-headers.ts';
-import { type ConfigReader, getScalarInput } from '../text/fields.ts';
+import { type ConfigReader, getScalarInput, locateInput } from '../reader/fields.ts';
 import { quoteUserValue } from '../text/words.ts';
 
 const SECRET_PARAMETER = /[?&](?:[\w-]*(?:token|secret|password|signature|api[-_]?key)|auth|pass|sig)=/i;
@@ -46,12 +45,15 @@ export const readWebSource = (reader: ConfigReader): Pick<SourcesSpec, 'web'> =>
   const isDroppedByProxy =
     parseServiceAddress(url) !== null &&
     (ca !== null || headers?.some(([name]) => API_SERVER_CONSUMED_HEADER.test(name)));
-  const errors = [
-    findMetricUrlProblem(url),
-    /[?{]/.test(url) && "`web` cannot contain query parameters or placeholders. Put them in the metric's `url`",
-    isDroppedByProxy &&
+  const errors: string[] = [];
+  const urlProblem = findMetricUrlProblem(url);
+  if (urlProblem !== null) errors.push(urlProblem);
+  if (/[?{]/.test(url))
+    errors.push("`web` cannot contain query parameters or placeholders. Put them in the metric's `url`");
+  if (isDroppedByProxy)
+    errors.push(
       'The API server proxies `service://` requests and does not forward `web-ca` or `Authorization`. Use another header, or an `https://…` URL',
-  ].filter((message) => typeof message === 'string');
+    );
   for (const message of errors) report(address.place, message);
   if (errors.length > 0 || headers === null || (caTree !== null && ca === null)) return {};
   if (sendsCredentialsUnencrypted(url, headers))
@@ -80,7 +82,7 @@ export const relativiseMetricUrls = (
   );
   if (metricNeedingWeb !== undefined && reader.getInput('web') === null)
     reader.report(
-      getInputPosition('web'),
+      locateInput(reader, 'web'),
       `\`web\` is missing, and the \`url\` of metric ${quoteUserValue(metricNeedingWeb.name)} is only a path. Add \`web: https://HOST\`, or use a full URL`,
     );
   if (metricNeedingWeb === undefined && web !== undefined)

@@ -11,7 +11,7 @@ import {
 import { findNodeAtPath, type MapTree, type Tree, toPlainData } from '../text/tree.ts';
 import { appendKeyPath, quoteUserValue, suggestClosestName } from '../text/words.ts';
 import type { InputDefinition } from './input-definition.ts';
-import { formatInputHelp, INPUTS } from './inputs.ts';
+import { formatInputHelp, getInputDefinition, INPUT_NAMES, type InputName } from './inputs.ts';
 
 // The schemas and type error messages for the values of the config file's keys.
 
@@ -240,21 +240,25 @@ const METRIC_SCHEMA = z
     dependencies: { requests: ['failures'], failures: ['requests'], 'burn-rate': ['slo'] },
   });
 
-const METRICS_SCHEMA = z
-  .array(METRIC_SCHEMA, {
-    error: ({ input }: RawSchemaIssue) =>
-      input === null || input === ''
-        ? NO_METRICS_MESSAGE
-        : `Expected a list of metrics, got ${describeActualValue(input)}${typeof input === 'string' && input.startsWith('- ') ? '. Remove the `|` after `metrics:`' : '. Use entries such as `- preset: auto` or `- { name: errors, query: …, max: 0.01 }`'}`,
-  })
-  .min(1, { error: NO_METRICS_MESSAGE });
+const formatMetricsTypeError = ({ input }: RawSchemaIssue): string => {
+  if (input === null || input === '') return NO_METRICS_MESSAGE;
+  const isBlockScalar = typeof input === 'string' && input.startsWith('- ');
+  const advice = isBlockScalar
+    ? 'Remove the `|` after `metrics:`'
+    : 'Use entries such as `- preset: auto` or `- { name: errors, query: …, max: 0.01 }`';
+  return `Expected a list of metrics, got ${describeActualValue(input)}. ${advice}`;
+};
+
+const METRICS_SCHEMA = z.array(METRIC_SCHEMA, { error: formatMetricsTypeError }).min(1, { error: NO_METRICS_MESSAGE });
 
 const STEPS_SCHEMA = z
   .array(
     z.strictObject(
       {
         weight: buildWeightSchema(),
-        interval: buildDurationSchema().describe('How long the step lasts. Default: 60s.').optional(),
+        interval: buildDurationSchema()
+          .describe(`How long the step lasts. Default: ${getInputDefinition('interval').defaultValue}.`)
+          .optional(),
         approval: buildBooleanSchema()
           .describe('Hold this weight until it is approved. Analysis continues meanwhile. Default: false.')
           .optional(),
@@ -313,7 +317,8 @@ const LOAD_SCHEMA = z
 
 const NO_CHECKS_MESSAGE = '`checks` is empty';
 
-const buildInputSchema = ({ name, type, allowed }: InputDefinition): z.ZodType => {
+const buildInputSchema = (name: InputName): z.ZodType => {
+  const { type, allowed }: InputDefinition = getInputDefinition(name);
   if (name === 'metrics') return METRICS_SCHEMA;
   if (name === 'steps') return STEPS_SCHEMA;
   if (name === 'checks') return z.union([z.string(), z.array(z.union([z.string(), CHECK_SCHEMA])).min(1)]);
@@ -324,7 +329,7 @@ const buildInputSchema = ({ name, type, allowed }: InputDefinition): z.ZodType =
   if (type === 'list') return buildStringListSchema();
   if (type === 'duration') return buildDurationSchema();
   if (name === 'require-evidence') return buildMultiplierSchema();
-  if (['min-requests', 'canary-replicas', 'min-canary-replicas'].includes(name)) return buildCountSchema();
+  if (type === 'number') return buildCountSchema();
   if (name === 'scrape') return buildScrapeEndpointSchema();
   if (allowed === null) return buildStringSchema();
   const [firstValue, ...otherValues] = allowed;
@@ -338,9 +343,9 @@ const buildInputSchema = ({ name, type, allowed }: InputDefinition): z.ZodType =
 
 /** The schema of each key that the config file may contain. */
 const FILE_KEY_SCHEMAS: Readonly<Record<string, z.ZodType>> = Object.fromEntries(
-  INPUTS.filter((input) => input.inConfigFile).map((input) => [
-    input.name,
-    buildInputSchema(input).describe(formatInputHelp(input)),
+  INPUT_NAMES.filter((name) => getInputDefinition(name).inConfigFile).map((name) => [
+    name,
+    buildInputSchema(name).describe(formatInputHelp(getInputDefinition(name))),
   ]),
 );
 

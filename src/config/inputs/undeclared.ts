@@ -1,7 +1,7 @@
 import { findInputAliasAdvice } from '../hints/input-aliases.ts';
 import { findMapEntry, parseYaml, type Tree } from '../text/tree.ts';
 import { findClosestName, quoteUserValue } from '../text/words.ts';
-import { INPUTS } from './inputs.ts';
+import { INPUT_NAMES } from './inputs.ts';
 
 // The GitHub runner passes a `with:` key and a job's `INPUT_*` environment variable in the same way (actions/runner
 // 02835c2, ActionRunner.cs). Only the workflow file shows which of the two an undeclared input is.
@@ -24,13 +24,15 @@ const findChildNode = (tree: Tree | null, key: string): Tree | null =>
  */
 export const listStepInputKeys = ({ workflow, job, action }: ActionStepContext): readonly string[] => {
   const steps = findChildNode(findChildNode(findChildNode(parseYaml('', workflow, '').tree, 'jobs'), job), 'steps');
-  return (steps?.kind === 'list' ? steps.items : []).flatMap((step) => {
+  if (steps?.kind !== 'list') return [];
+  const keys: string[] = [];
+  for (const step of steps.items) {
     const [uses, withBlock] = [findChildNode(step, 'uses'), findChildNode(step, 'with')];
     const usesThisAction = uses?.kind === 'scalar' && uses.text.toLowerCase().startsWith(`${action.toLowerCase()}@`);
-    return usesThisAction && withBlock?.kind === 'map'
-      ? withBlock.entries.map(({ key }) => key.replaceAll(' ', '_').toLowerCase())
-      : [];
-  });
+    if (!usesThisAction || withBlock?.kind !== 'map') continue;
+    keys.push(...withBlock.entries.map(({ key }) => key.replaceAll(' ', '_').toLowerCase()));
+  }
+  return keys;
 };
 
 /**
@@ -41,10 +43,7 @@ export const isCertainlyStepInput = (name: string): boolean =>
   name.includes('-') && findInputAliasAdvice(name) !== null;
 
 const suggestFixForUnknownInput = (name: string): string => {
-  const closestName = findClosestName(
-    name,
-    INPUTS.map((input) => input.name),
-  );
+  const closestName = findClosestName(name, INPUT_NAMES);
   return (
     findInputAliasAdvice(name)?.replace(/^\. /, '') ??
     (closestName === null ? 'Remove it' : `Did you mean \`${closestName}\`?`)

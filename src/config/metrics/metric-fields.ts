@@ -2,8 +2,9 @@ import type { ProviderKind } from '../../model/provider-kind.ts';
 import { SIGNALS } from '../../model/signals.ts';
 import type { ConfiguredMetric } from '../../model/spec.ts';
 import { METRIC_KEYS } from '../inputs/config-file-shape.ts';
-import { findMapEntry, type MapTree, type ReportError, type ScalarTree, type SourcePosition } from '../text/tree.ts';
-import { findClosestName } from '../text/words.ts';
+import { hasMisspeltKey } from '../reader/entry-keys.ts';
+import type { ReportError } from '../text/reporter.ts';
+import { findMapEntry, type MapTree, type ScalarTree, type SourcePosition } from '../text/tree.ts';
 
 /** Accessors for the keys of one entry in `metrics`, used while it is parsed. */
 export interface MetricFields {
@@ -14,7 +15,7 @@ export interface MetricFields {
   readonly scalar: (key: string) => ScalarTree | null;
   readonly number: (key: string) => number | null;
   /** Returns the position at which to report an error about a key. */
-  readonly placeOf: (key: string) => SourcePosition;
+  readonly locateKey: (key: string) => SourcePosition;
   readonly report: ReportError;
   /** The metrics provider whose query language the metric uses. Unset for PromQL. */
   readonly store?: ProviderKind | undefined;
@@ -40,17 +41,10 @@ export const createMetricFields = (
       const value = scalar(key)?.value;
       return typeof value === 'number' ? value : null;
     },
-    placeOf: (key) => findMapEntry(tree, key)?.place ?? tree.place,
+    locateKey: (key) => findMapEntry(tree, key)?.place ?? tree.place,
     report,
   };
 };
-
-/**
- * Returns true if the map has a likely misspelling of one of `keys`. Callers use it to avoid also reporting that key as
- * missing.
- */
-export const hasMisspeltKey = (tree: MapTree, keys: readonly string[], validKeys: readonly string[]): boolean =>
-  tree.entries.some(({ key }) => !validKeys.includes(key) && keys.includes(findClosestName(key, validKeys) ?? ''));
 
 type MetricKind = ConfiguredMetric['kind'];
 

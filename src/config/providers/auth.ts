@@ -1,10 +1,11 @@
-import { getInputPosition } from '../../findings/position.ts';
 import type { AuthSpec, Cloud } from '../../model/auth-spec.ts';
 import { getAwsEndpointDomains } from '../../util/aws-partitions.ts';
+import type { InputName } from '../inputs/inputs.ts';
+import { type ConfigReader, getScalarInput, locateInput } from '../reader/fields.ts';
 import { isCredentialName } from '../text/credentials.ts';
-import { type ConfigReader, getScalarInput } from '../text/fields.ts';
 import { stripSurroundingQuotes } from '../text/quotes.ts';
-import { type ReportError, type ScalarTree, splitIntoLines, type TextPart } from '../text/tree.ts';
+import type { ReportError } from '../text/reporter.ts';
+import { type ScalarTree, splitIntoLines, type TextPart } from '../text/tree.ts';
 import { formatBacktickList, suggestClosestName } from '../text/words.ts';
 import type { Header } from './prometheus-headers.ts';
 
@@ -205,7 +206,7 @@ const parseCloudAuthSettings = (
  */
 export interface AuthTarget extends Omit<CloudHost, 'cloud'> {
   /** The name of the input that holds the metrics provider's URL. */
-  readonly input: string;
+  readonly input: InputName;
   readonly url: string;
   readonly headers?: readonly Header[];
   /**
@@ -222,26 +223,25 @@ const hasAuthorizationHeader = ({ headers = [] }: AuthTarget): boolean =>
  * Reads a login input such as `prometheus-login`. Returns null if no cloud authentication applies, or if the input is
  * invalid, which is reported.
  */
-export const readCloudAuth = (reader: ConfigReader, name: string, target: AuthTarget): AuthSpec | null => {
+export const readCloudAuth = (reader: ConfigReader, name: InputName, target: AuthTarget): AuthSpec | null => {
   const tree = getScalarInput(reader, name);
   const host = detectCloudFromHost(new URL(target.url));
-  const authSettings =
-    tree === null
-      ? resolveDefaultCloudAuth(reader, name, target, host)
-      : parseCloudAuthSettings(tree, target.cloud ?? host?.cloud ?? null, reader.report);
+  let authSettings: CloudAuthSettings | null;
+  if (tree === null) authSettings = resolveDefaultCloudAuth(reader, name, target, host);
+  else authSettings = parseCloudAuthSettings(tree, target.cloud ?? host?.cloud ?? null, reader.report);
   if (authSettings === null) return null;
   const problems = [
     ...listAuthTargetProblems(reader, authSettings, target, host),
     ...listAuthSettingConflicts(authSettings),
   ];
-  const place = tree?.place ?? reader.getInput(target.input)?.tree.place ?? getInputPosition(name);
+  const place = tree?.place ?? reader.getInput(target.input)?.tree.place ?? locateInput(reader, name);
   for (const message of problems) reader.report(place, message);
   return problems.length > 0 ? null : buildAuthSpec(name, authSettings, { ...target, ...host });
 };
 
 const resolveDefaultCloudAuth = (
   reader: ConfigReader,
-  name: string,
+  name: InputName,
   target: AuthTarget,
   host: CloudHost | null,
 ): CloudAuthSettings | null => {
@@ -272,27 +272,36 @@ const listAuthTargetProblems = (
       `The provider in ${input} usually requires \`${target.cloud}\` authentication, but \`${cloud}\` is configured`,
     );
   const isChosenByFile = host === null && reader.getInput(target.input)?.source !== 'input';
-  return [
-    hostCloud !== cloud &&
+  const problems: string[] = [];
+  if (hostCloud !== cloud)
+    problems.push(
       `${input} is hosted by \`${hostCloud}\`, but \`${cloud}\` authentication is configured. Use \`${hostCloud}\``,
-    isChosenByFile &&
+    );
+  if (isChosenByFile)
+    problems.push(
       `${input} is set in the config file, which a pull request can change, and is not a known \`${cloud}\` endpoint. To send credentials there, set ${input} in the workflow`,
-    !isHttpsOrLoopback(new URL(target.url)) &&
-      `Cloud credentials are never sent over \`http://\`. Use \`https://…\` in ${input}`,
-    hasAuthorizationHeader(target) &&
+    );
+  if (!isHttpsOrLoopback(new URL(target.url)))
+    problems.push(`Cloud credentials are never sent over \`http://\`. Use \`https://…\` in ${input}`);
+  if (hasAuthorizationHeader(target))
+    problems.push(
       `${input} already has credentials in its URL or \`Authorization\` header. Use only one authentication method`,
-  ].filter((message) => message !== false);
+    );
+  return problems;
 };
 
-const listAuthSettingConflicts = ({ values }: CloudAuthSettings): readonly string[] =>
-  [
-    values.has('role') &&
-      values.has('expires') &&
+const listAuthSettingConflicts = ({ values }: CloudAuthSettings): readonly string[] => {
+  const problems: string[] = [];
+  if (values.has('role') && values.has('expires'))
+    problems.push(
       '`expires` only applies to static keys, and `role` credentials are refreshed automatically. Remove `expires`',
-    values.has('service-account') &&
-      !values.has('provider') &&
+    );
+  if (values.has('service-account') && !values.has('provider'))
+    problems.push(
       '`service-account` requires `provider`. Set it, or remove both and run google-github-actions/auth in an earlier step',
-  ].filter((message) => message !== false);
+    );
+  return problems;
+};
 
 const buildAuthSpec = (input: string, { cloud, values }: CloudAuthSettings, target: AuthTarget): AuthSpec => {
   const getSetting = (name: string): string | null => values.get(name) ?? null;

@@ -1,20 +1,16 @@
-import { JOB_PLACEHOLDERS, type JobCheck, type SmokeCheck, type WorkflowCheck } from '../../model/checks.ts';
+import type { JobCheck, SmokeCheck, WorkflowCheck } from '../../model/checks.ts';
 import type { Spec } from '../../model/spec.ts';
 import { isSafePodProxyPath } from '../../util/pod-path.ts';
-import { asArray, asRecord } from '../../util/shape.ts';
 import type { Json, Ms } from '../../util/units.ts';
 import { CHECK_KEYS } from '../inputs/config-file-shape.ts';
-import { hasMisspeltKey } from '../metrics/metric-fields.ts';
-import { reportUnknownKeys } from '../metrics/metrics.ts';
-import { parseDuration } from '../text/durations.ts';
-import { type ConfigReader, getValidInput } from '../text/fields.ts';
+import { hasMisspeltKey, reportUnknownKeys } from '../reader/entry-keys.ts';
+import { type ConfigReader, getScalarField, getValidInput } from '../reader/fields.ts';
+import { MS_PER_MINUTE, MS_PER_SECOND, parseDuration } from '../text/durations.ts';
 import { isPortNumberOrName } from '../text/names.ts';
-import { findPathVariableProblem, findWorkspacePathProblem } from '../text/path.ts';
-import { createInputTree, findMapEntry, type MapTree, type ScalarTree, type SourcePosition } from '../text/tree.ts';
-import { findClosestName, quoteUserValue } from '../text/words.ts';
-import { parseManifestObjects } from './manifest-documents.ts';
+import { findMapEntry, type MapTree, type ScalarTree, type SourcePosition } from '../text/tree.ts';
+import { quoteUserValue } from '../text/words.ts';
+import { parseJobManifest, readJobManifestText } from './job-manifest.ts';
 
-const MS_PER_MINUTE: Ms = 60_000;
 const DEFAULT_TEST_TIMEOUT_MS: Ms = 10 * MS_PER_MINUTE;
 /** A workflow or Job check may run for at most 6 hours, the job time limit on GitHub-hosted runners. */
 const MAX_TEST_TIMEOUT_MS: Ms = 360 * MS_PER_MINUTE;
@@ -23,12 +19,15 @@ const MAX_TEST_TIMEOUT_MS: Ms = 360 * MS_PER_MINUTE;
 const readWorkflowChecks = (trees: readonly MapTree[], reader: ConfigReader): readonly WorkflowCheck[] =>
   readWorkflowOrJobChecks(trees, reader, {
     key: 'workflow',
+    title: 'Workflow',
     minTimeoutMs: MS_PER_MINUTE,
     resolveFile: readWorkflowFileName,
   });
 
 interface TestKind {
   readonly key: string;
+  /** The word for this kind of check at the start of a message. */
+  readonly title: string;
   readonly minTimeoutMs: Ms;
   readonly resolveFile: (text: string, place: SourcePosition, reader: ConfigReader) => string;
 }
@@ -41,14 +40,11 @@ const readWorkflowOrJobChecks = (
 ): readonly WorkflowCheck[] => {
   const seenFiles = new Set<string>();
   return trees.map((tree) => {
-    const getScalar = (key: string): ScalarTree | null => {
-      const value = findMapEntry(tree, key)?.value;
-      return value?.kind === 'scalar' && !reader.hasTypeError(value.place.path) ? value : null;
-    };
+    const getScalar = (key: string): ScalarTree | null => getScalarField(reader, tree, key);
     const fileNode = getScalar(kind.key);
     const file = fileNode === null ? '' : kind.resolveFile(fileNode.text.trim(), fileNode.place, reader);
     if (fileNode !== null && seenFiles.has(file))
-      reader.report(fileNode.place, `Workflow ${quoteUserValue(file)} is listed twice. Remove one entry`);
+      reader.report(fileNode.place, `${kind.title} ${quoteUserValue(file)} is listed twice. Remove one entry`);
     seenFiles.add(file);
     return {
       file,
@@ -73,7 +69,6 @@ const suggestWorkflowFileFix = (text: string): string => {
   return '. Use the name of a file in `.github/workflows`, such as `smoke-test.yml`';
 };
 
-const MS_PER_SECOND: Ms = 1_000;
 const DEFAULT_HTTP_TIMEOUT_MS: Ms = 5 * MS_PER_SECOND;
 const MAX_HTTP_TIMEOUT_MS: Ms = 30 * MS_PER_SECOND;
 const MAX_CHECKS = 20;
@@ -127,10 +122,7 @@ const reportInvalidCheckKeys = (tree: MapTree, { report }: ConfigReader): void =
 };
 
 const readHttpCheck = (tree: MapTree, reader: ConfigReader): SmokeCheck => {
-  const getScalar = (key: string): ScalarTree | null => {
-    const value = findMapEntry(tree, key)?.value;
-    return value?.kind === 'scalar' && !reader.hasTypeError(value.place.path) ? value : null;
-  };
+  const getScalar = (key: string): ScalarTree | null => getScalarField(reader, tree, key);
   if (tree.warning !== undefined) reader.warn('check-head-as-get', tree.warning);
   const path = getScalar('path');
   const body = getScalar('body');
@@ -175,7 +167,7 @@ export const readPortAndScheme = (
       node.place,
       `${quoteUserValue(node.text)} is not a port number (1 to 65535) or a port name. For TLS, use the form \`https:8443\``,
     );
-  return { port, scheme: scheme === 'https' ? 'https' : scheme === 'http' ? 'http' : null };
+  return { port, scheme: scheme === 'https' || scheme === 'http' ? scheme : null };
 };
 
 export const readExpectedStatusCode = (node: ScalarTree | null, { report }: ConfigReader): number | null => {
@@ -197,8 +189,6 @@ export const readCheckTimeout = (
 };
 
 const MIN_JOB_TIMEOUT_MS: Ms = 5_000;
-const MAX_JOB_PATH_LENGTH = 200;
-const KNOWN_PLACEHOLDERS: readonly string[] = JOB_PLACEHOLDERS;
 
 /** Reads the entries of `checks` that run a Kubernetes Job to test the canary, and loads each Job's manifest. */
 const readJobChecks = (trees: readonly MapTree[], reader: ConfigReader): readonly JobCheck[] => {
@@ -212,76 +202,9 @@ const readJobChecks = (trees: readonly MapTree[], reader: ConfigReader): readonl
   };
   const tests = readWorkflowOrJobChecks(trees, reader, {
     key: 'job',
+    title: 'Job',
     minTimeoutMs: MIN_JOB_TIMEOUT_MS,
     resolveFile: loadJobFile,
   });
   return tests.map((test) => ({ ...test, manifest: manifests.get(test.file) ?? null }));
-};
-
-const readJobManifestText = (
-  path: string,
-  place: SourcePosition,
-  { readWorkspaceFile, report }: ConfigReader,
-): string | null => {
-  const pathError =
-    path.length > MAX_JOB_PATH_LENGTH || /\p{C}/u.test(path)
-      ? `\`job\` must be a file path of at most ${MAX_JOB_PATH_LENGTH} characters, such as \`k8s/smoke-test.yaml\``
-      : findWorkspacePathProblem(path, 'the Job manifest');
-  const result = pathError === null ? readWorkspaceFile(path) : ({ kind: 'refused', why: pathError } as const);
-  if (result.kind === 'read') return result.text;
-  const missingMessage = `The Job manifest ${quoteUserValue(path)} does not exist in the workspace. Check that the repository is checked out before this step`;
-  report(place, result.kind === 'missing' ? (findPathVariableProblem(path) ?? missingMessage) : result.why);
-  return null;
-};
-
-/**
- * Replaces the braces of known placeholders before parsing, because YAML would read `image: {{image}}` as a map. Other
- * braces are kept, since a test script may have its own templates.
- */
-const escapeJobPlaceholders = (path: string, text: string, { warn }: ConfigReader): string =>
-  text.replace(/\{\{ *((?:args\.)?[\w-]+) *\}\}/g, (placeholder, name: string, offset: number) => {
-    if (KNOWN_PLACEHOLDERS.includes(name)) return `⟦⟦${placeholder.slice(2, -2)}⟧⟧`;
-    const closestName = findClosestName(name, KNOWN_PLACEHOLDERS);
-    const { line } = createInputTree(path, text).at(offset);
-    if (closestName !== null)
-      warn(
-        'job-placeholder-unknown',
-        `${path}:${line ?? 1}: Unknown placeholder ${quoteUserValue(placeholder)}. Did you mean \`{{${closestName}}}\`?`,
-      );
-    else if (name.startsWith('args.'))
-      warn(
-        'job-placeholder-unknown',
-        `${path}:${line ?? 1}: The Argo Rollouts placeholder ${quoteUserValue(placeholder)} is not substituted. Use its value, or one of ${KNOWN_PLACEHOLDERS.map((knownName) => `\`{{${knownName}}}\``).join(', ')}`,
-      );
-    return placeholder;
-  });
-
-const parseJobManifest = (path: string, text: string, reader: ConfigReader): Json => {
-  const { report } = reader;
-  const { objects, issues } = parseManifestObjects(path, escapeJobPlaceholders(path, text, reader), reader);
-  for (const { at, message, rule } of issues) report(at, message, rule);
-  if (objects === null || issues.length > 0) return null;
-  const job = objects.find(({ kind, content }) => kind === 'Job' && content['apiVersion'] === 'batch/v1');
-  if (job === undefined) {
-    const actualKind = objects[0] === undefined ? 'nothing' : `a ${quoteUserValue(objects[0].kind)}`;
-    report(
-      { file: path, line: 1, column: 1, path: '' },
-      `Expected a \`batch/v1\` Job, got ${actualKind}. Generate one with \`kubectl create job NAME --image=IMAGE --dry-run=client -o yaml\``,
-    );
-    return null;
-  }
-  for (const extraObject of objects.filter((object) => object !== job))
-    report(
-      extraObject.locate([]),
-      `A check creates exactly one Job, so this ${quoteUserValue(extraObject.kind)} would be ignored. Move it to a separate file`,
-    );
-  const { template, completions } = asRecord(job.content['spec']);
-  if (asArray(asRecord(asRecord(template)['spec'])['containers']).length === 0)
-    report(job.locate(['spec', 'template', 'spec']), 'The Job has no `spec.template.spec.containers`');
-  if (completions === 0)
-    report(
-      job.locate(['spec', 'completions']),
-      'With 0, the Job would succeed without running a test. Remove this field',
-    );
-  return JSON.parse(JSON.stringify(job.content).replace(/⟦⟦ *([\w-]+) *⟧⟧/g, '{{$1}}'));
 };

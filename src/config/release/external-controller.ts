@@ -1,12 +1,15 @@
 // Reads the inputs for a release that Argo Rollouts or Flagger carries out.
+
 import { createFinding } from '../../findings/finding.ts';
-import { createConfigFinding, formatFindingWithPosition } from '../../findings/position.ts';
+import { type ConfigFinding, createConfigFinding, formatFindingWithPosition } from '../../findings/position.ts';
 import type { FollowedControlSpec } from '../../model/external-spec.ts';
 import type { Spec } from '../../model/spec.ts';
-import { type ConfigReader, namesArgoRollout, readChoiceInput } from '../text/fields.ts';
+import type { InputName } from '../inputs/inputs.ts';
+import { type ConfigReader, readChoiceInput } from '../reader/fields.ts';
+import { namesArgoRollout } from '../reader/object-names.ts';
 
 /** The inputs that Flagger or Argo Rollouts would ignore, grouped by the advice to show. */
-const CONTROLLER_OWNED_INPUTS: readonly (readonly [advice: string, names: readonly string[]])[] = [
+const CONTROLLER_OWNED_INPUTS: readonly (readonly [advice: string, names: readonly InputName[]])[] = [
   [
     "Configure the steps in the controller's resource",
     ['weights', 'interval', 'steps', 'strategy', 'keep-stable', 'promote-at', 'drain', 'skip-analysis'],
@@ -32,7 +35,7 @@ const CONTROLLER_OWNED_INPUTS: readonly (readonly [advice: string, names: readon
 ];
 
 export const readEngineInput = (reader: ConfigReader): Pick<Spec, 'engine'> =>
-  readChoiceInput(reader, 'engine', ['auto', 'none'], 'auto') === 'none' ? { engine: 'none' } : {};
+  readChoiceInput(reader, 'engine') === 'none' ? { engine: 'none' } : {};
 
 /** Reads the settings that only apply if Flagger or Argo Rollouts manages the workload. */
 export const readExternalControllerSettings = (
@@ -40,14 +43,15 @@ export const readExternalControllerSettings = (
   manifest: Spec['manifest'],
 ): Pick<Spec, 'followed'> => {
   if (reader.hasExternalController !== true) return {};
-  const foreign = CONTROLLER_OWNED_INPUTS.flatMap(([advice, names]) =>
-    names.flatMap((name) => {
-      const place = reader.getInput(name)?.tree.place;
-      return place === undefined
-        ? []
-        : [createConfigFinding('input-owned-by-controller', place, `Remove \`${name}\`. ${advice}`)];
-    }),
-  );
+  const foreign: ConfigFinding[] = [];
+  for (const [advice, names] of CONTROLLER_OWNED_INPUTS)
+    for (const name of names) {
+      const input = reader.getInput(name);
+      if (input !== null)
+        foreign.push(
+          createConfigFinding('input-owned-by-controller', input.tree.place, `Remove \`${name}\`. ${advice}`),
+        );
+    }
   const isKindNamed = namesArgoRollout(reader) || (manifest !== null && manifest.deployment['kind'] !== 'Deployment');
   return { followed: { foreign, isKindNamed, otherwise: [] } };
 };

@@ -1,4 +1,5 @@
 // Parses the inputs for generated load: `load`, `load-headers` and `load-url`.
+
 import {
   isSafeHttpMethod,
   LOAD_METHODS,
@@ -12,13 +13,18 @@ import {
 import type { Spec } from '../../model/spec.ts';
 import { isSafePodProxyPath } from '../../util/pod-path.ts';
 import { LOAD_KEYS } from '../inputs/config-file-shape.ts';
-import { hasMisspeltKey } from '../metrics/metric-fields.ts';
-import { reportUnknownKeys } from '../metrics/metrics.ts';
 import { API_SERVER_CONSUMED_HEADER } from '../providers/prometheus.ts';
 import { sendsCredentialsUnencrypted } from '../providers/prometheus-address.ts';
 import { readHeadersInput } from '../providers/prometheus-headers.ts';
+import { hasMisspeltKey, reportUnknownKeys } from '../reader/entry-keys.ts';
+import {
+  type ConfigReader,
+  getScalarField,
+  getScalarInput,
+  getValidInput,
+  isInputCertainlyUnset,
+} from '../reader/fields.ts';
 import { MS_PER_SECOND } from '../text/durations.ts';
-import { type ConfigReader, getScalarInput, getValidInput } from '../text/fields.ts';
 import { findMapEntry, type MapTree, type ScalarTree } from '../text/tree.ts';
 import { quoteUserValue, suggestClosestName } from '../text/words.ts';
 import { readCheckTimeout, readExpectedStatusCode, readPortAndScheme } from './checks.ts';
@@ -48,10 +54,7 @@ const findLoadPathProblem = (path: string): string | null => {
 
 const readLoadRequest = (tree: MapTree, defaultRate: number, reader: ConfigReader): LoadRequest => {
   const { report } = reader;
-  const getScalar = (key: string): ScalarTree | null => {
-    const value = findMapEntry(tree, key)?.value;
-    return value?.kind === 'scalar' && !reader.hasTypeError(value.place.path) ? value : null;
-  };
+  const getScalar = (key: string): ScalarTree | null => getScalarField(reader, tree, key);
   const getNumber = (key: string): number | null => {
     const value = getScalar(key)?.value;
     return typeof value === 'number' ? value : null;
@@ -87,7 +90,7 @@ const readLoadUrl = (node: ScalarTree, reader: ConfigReader): string => {
     );
     return '';
   }
-  if (reader.getInput('preview') === null && !reader.isPossiblyUnread('preview'))
+  if (isInputCertainlyUnset(reader, 'preview'))
     reader.report(
       node.place,
       '`load-url` needs `preview` to address the new version. Add `preview: header x-canary=always`, or remove `load-url`',
@@ -115,7 +118,7 @@ const readLoadHeaders = (reader: ConfigReader, url: string | null): LoadSpec['he
 export const readLoadSpec = (reader: ConfigReader): Pick<Spec, 'load'> => {
   const { report } = reader;
   const [tree, address] = [getValidInput(reader, 'load'), getScalarInput(reader, 'load-url')];
-  if (reader.getInput('load') === null && !reader.isPossiblyUnread('load'))
+  if (isInputCertainlyUnset(reader, 'load'))
     for (const node of [address, getScalarInput(reader, 'load-headers')])
       if (node !== null) report(node.place, 'This input requires `load`. Add the requests to send, such as `load: /`');
   if (tree?.kind !== 'list') return {};
@@ -123,11 +126,15 @@ export const readLoadSpec = (reader: ConfigReader): Pick<Spec, 'load'> => {
   if (entries.length > MAX_LOAD_REQUESTS)
     report(tree.place, `Too many requests (${entries.length}). The maximum is ${MAX_LOAD_REQUESTS}`);
   const entriesWithoutRate = entries.filter((entry) => findMapEntry(entry, 'rate') === null).length;
-  // An entry with an invalid `rate` also falls back to the default rate.
-  const defaultRate = entriesWithoutRate === 0 ? 1 : Math.max(1, Math.floor(DEFAULT_TOTAL_RATE / entriesWithoutRate));
+  const defaultRate = Math.max(1, Math.floor(DEFAULT_TOTAL_RATE / Math.max(1, entriesWithoutRate)));
   const requests = entries.map((entry) => readLoadRequest(entry, defaultRate, reader));
   const url = address === null ? null : readLoadUrl(address, reader);
-  const [rate, maxRate] = [sumRequestRates(requests), MAX_LOAD_RATE[url === null ? 'proxy' : 'url']];
+  // An invalid `rate` has its own error, so the default that replaces it does not count towards the maximum.
+  const isRateInvalid = entries.map(
+    (entry) => findMapEntry(entry, 'rate') !== null && getScalarField(reader, entry, 'rate') === null,
+  );
+  const rate = sumRequestRates(requests.filter((_request, index) => !isRateInvalid[index]));
+  const maxRate = MAX_LOAD_RATE[url === null ? 'proxy' : 'url'];
   if (rate > maxRate)
     report(
       tree.place,

@@ -11,7 +11,7 @@ import {
 } from '../../kube/manifests/read.ts';
 import { asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
-import type { ConfigReader } from '../text/fields.ts';
+import type { ConfigReader } from '../reader/fields.ts';
 import { explainHtmlPage, type SourcePosition } from '../text/tree.ts';
 import { appendKeyPath, quoteUserValue } from '../text/words.ts';
 
@@ -125,7 +125,8 @@ const collectManifestObjects = (file: string, documents: readonly ManifestDocume
   const objects: LocatedManifestObject[] = [];
   const issues: ConfigFinding[] = [];
   for (const { value, locate } of documents) {
-    for (const { content, path } of isHelmPullNotice(value) ? [] : listDocumentObjects(value)) {
+    if (isHelmPullNotice(value)) continue;
+    for (const { content, path } of listDocumentObjects(value)) {
       const at = (innerPath: DocumentPath): SourcePosition => {
         const fullPath = [...path, ...innerPath];
         return { file, ...locate(fullPath), path: fullPath.reduce<string>(appendKeyPath, '') };

@@ -1,25 +1,20 @@
 // Reads the inputs for pauses, approvals, cancellation and the rollout lock.
+
 import type { RolloutPolicy, Spec, StepSpec, Until } from '../../model/spec.ts';
 import type { BasisPoints, Ms } from '../../util/units.ts';
-import { formatDurationInput, MS_PER_HOUR, MS_PER_SECOND } from '../text/durations.ts';
 import {
   type ConfigReader,
   getValidInput,
+  locateInput,
+  readBooleanInput,
   readChoiceInput,
   readDurationInput,
-  readFlagDefaultingToTrue,
-} from '../text/fields.ts';
-import {
-  type ReportError,
-  type SourcePosition,
-  splitOnCommasAndLines,
-  type TextPart,
-  type Tree,
-} from '../text/tree.ts';
+} from '../reader/fields.ts';
+import { formatDurationInput } from '../text/durations.ts';
+import type { ReportError } from '../text/reporter.ts';
+import { splitOnCommasAndLines, type TextPart, type Tree } from '../text/tree.ts';
 import { findClosestName, formatBacktickList, quoteUserValue } from '../text/words.ts';
-import { formatWeightInput, parseWeightInput } from './steps.ts';
-
-const MAX_HOLD_MS: Ms = 24 * MS_PER_HOUR;
+import { formatWeightInput, parseWeightInput } from './weights.ts';
 
 /** Parses the inputs for approvals, pauses, cancellation and recovery. */
 export const readRolloutPolicy = (reader: ConfigReader): RolloutPolicy => {
@@ -27,23 +22,23 @@ export const readRolloutPolicy = (reader: ConfigReader): RolloutPolicy => {
   const approvers = getValidInput(reader, 'approvers');
   return {
     until: until === null ? null : readUntilInput(until, reader.report),
-    holdMs: readDurationInput(reader, 'hold', MS_PER_HOUR, MS_PER_SECOND, MAX_HOLD_MS),
-    onCancel: readChoiceInput(reader, 'on-cancel', ['rollback', 'keep'], 'rollback'),
-    ...(readChoiceInput(reader, 'on-failure', ['rollback', 'hold'], 'rollback') === 'hold' && {
+    holdMs: readDurationInput(reader, 'hold'),
+    onCancel: readChoiceInput(reader, 'on-cancel'),
+    ...(readChoiceInput(reader, 'on-failure') === 'hold' && {
       onFailure: 'hold' as const,
     }),
     approval: {
       approvers: approvers === null ? [] : readApproverUsernames(approvers, reader.report),
-      selfApproval: readFlagDefaultingToTrue(reader, 'self-approval'),
-      timeoutMs: readDurationInput(reader, 'approval-timeout', MS_PER_HOUR, MS_PER_SECOND),
+      selfApproval: readBooleanInput(reader, 'self-approval'),
+      timeoutMs: readDurationInput(reader, 'approval-timeout'),
     },
   };
 };
 
 /** Reads `lock-wait` and `on-expired`, which decide how to handle another rollout of the same Deployment. */
 export const readLockInputs = (reader: ConfigReader): Pick<Spec, 'lockWaitMs' | 'onExpired'> => ({
-  lockWaitMs: readDurationInput(reader, 'lock-wait', 0, 0),
-  onExpired: readChoiceInput(reader, 'on-expired', ['resume', 'rollback'], 'resume'),
+  lockWaitMs: readDurationInput(reader, 'lock-wait'),
+  onExpired: readChoiceInput(reader, 'on-expired'),
 });
 
 /**
@@ -116,17 +111,17 @@ const describeInvalidUntil = (text: string): string => {
     : `${quoteUserValue(text)} is neither a weight nor \`promotion\`${hint}`;
 };
 
-/** Reports an `until` weight that no step has, because the rollout would never pause there. */
-export const reportUnreachableUntilWeight = (
-  until: Until,
+/** Rejects an `until` weight that no step has, because the rollout would never pause there. */
+export const rejectUntilWeightWithoutStep = (
+  reader: ConfigReader,
+  until: Until | null,
   steps: readonly StepSpec[],
-  target: { readonly place: SourcePosition; readonly report: ReportError },
 ): void => {
   const weights = steps.map(({ weight }) => weight);
+  if (until?.kind !== 'weight' || weights.includes(until.weight)) return;
   const validWeights = formatBacktickList(weights.map(formatWeightInput));
-  if (until.kind === 'promotion' || weights.includes(until.weight)) return;
-  target.report(
-    target.place,
+  reader.report(
+    locateInput(reader, 'until'),
     `No step has weight \`${formatWeightInput(until.weight)}\`. Did you mean \`${formatWeightInput(findClosestWeight(until.weight, weights))}\`? Valid values: ${validWeights}, or \`promotion\``,
   );
 };

@@ -1,103 +1,33 @@
 import type { RouteChoice, Spec, StepSpec } from '../../model/spec.ts';
-import { ALL_TRAFFIC, type BasisPoints, type Ms, ok, problem, type Result } from '../../util/units.ts';
+import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../util/units.ts';
 import { STEP_KEYS } from '../inputs/config-file-shape.ts';
-import { reportUnknownKeys } from '../metrics/metrics.ts';
-import { formatDurationInput, MS_PER_SECOND, parseDuration } from '../text/durations.ts';
-import { type ConfigReader, type InputValue, readChoiceInput, readDurationInput } from '../text/fields.ts';
 import {
-  findMapEntry,
-  type MapTree,
-  type ReportError,
-  type SourcePosition,
-  splitOnCommasAndLines,
-  type TextPart,
-} from '../text/tree.ts';
+  DEFAULT_BLUE_GREEN_PERCENTAGE,
+  DEFAULT_REPLICAS_WEIGHT_PERCENTAGES,
+  DEFAULT_WEIGHT_PERCENTAGES,
+  getInputDefinition,
+  type InputName,
+} from '../inputs/inputs.ts';
+import { reportUnknownKeys } from '../reader/entry-keys.ts';
+import {
+  type ConfigReader,
+  getDefaultDuration,
+  getScalarField,
+  type InputValue,
+  locateInput,
+  readDurationInput,
+  readOptionalChoiceInput,
+  rejectInputIfSet,
+} from '../reader/fields.ts';
+import { formatDurationInput, MS_PER_SECOND, parseDuration } from '../text/durations.ts';
+import { type MapTree, type ScalarTree, type SourcePosition, splitOnCommasAndLines } from '../text/tree.ts';
 import { quoteUserValue } from '../text/words.ts';
 import { withZeroWeightMatchStep } from './cohort.ts';
+import { findWeightOrderProblem, formatWeightInput, parseWeightInput, readWeightList } from './weights.ts';
 
-const WEIGHT_SYNTAX = /^(\d{1,6})(?:\.(\d+))?\s*%?$/;
-const WEIGHTS_WITHOUT_COMMAS = /^[\d.]+%?(?:(?: +|\s*(?:;|->|→)\s*)[\d.]+%?)+$/;
-
-/** Formats a weight in basis points as users write it in the inputs, such as `5` or `12.5`. */
-export const formatWeightInput = (weight: BasisPoints): string => String(weight / 100);
-
-/**
- * Parses a weight from 0 to 100 with at most one decimal and an optional `%`. Weight 0 is allowed for a step in which
- * only testers reach the canary.
- */
-export const parseWeightInput = (text: string): Result<BasisPoints, string> => {
-  if (text === '') return problem('A weight is missing between two commas');
-  const match = WEIGHT_SYNTAX.exec(text);
-  if (/^-\d/.test(text)) return problem(`Weight ${quoteUserValue(text)} must be above 0 and at most 100`);
-  if (match === null)
-    return problem(`Invalid weight ${quoteUserValue(text)}. Use percentages such as \`5, 10, 20, 50, 80\``);
-  const decimals = (match[2] ?? '').replace(/0+$/, '');
-  const weight = Math.round(Number.parseFloat(text) * 100);
-  if (decimals.length > 1)
-    return problem(
-      `Weight ${quoteUserValue(text)} has more than one decimal place${suggestPercentageForRatio(weight)}`,
-    );
-  if (weight > ALL_TRAFFIC) return problem(`Weight ${quoteUserValue(text)} must be above 0 and at most 100`);
-  return ok(weight);
-};
-
-/** Suggests the percentage for a weight that looks like a ratio, such as `25` for `0.25`. */
-const suggestPercentageForRatio = (weight: BasisPoints): string =>
-  weight < 100 ? `. Weights are percentages. Did you mean \`${weight}\`?` : '';
-
-/** Returns an error unless the weights strictly increase. A step that lowers or repeats the weight is a mistake. */
-const findWeightOrderProblem = (weights: readonly BasisPoints[]): string | null => {
-  const isIncreasing = weights.every((weight, index) => weight > (weights[index - 1] ?? -1));
-  if (isIncreasing) return null;
-  const weightsText = weights.map(formatWeightInput).join(', ');
-  const sorted = [...new Set(weights)].sort((a, b) => a - b);
-  return `Weights must increase, but are ${quoteUserValue(weightsText)}. Did you mean ${quoteUserValue(sorted.map(formatWeightInput).join(', '))}?`;
-};
-
-/**
- * Splits weights that are separated by spaces, semicolons or arrows, such as `5 20 50`. This only applies if the list
- * has no commas.
- */
-const splitWeightsWithoutCommas = (parts: readonly TextPart[]): readonly TextPart[] => {
-  const [firstPart, ...otherParts] = parts;
-  if (firstPart === undefined || otherParts.length > 0 || !WEIGHTS_WITHOUT_COMMAS.test(firstPart.text)) return parts;
-  return firstPart.text.split(/\s*(?:;|->|→)\s*| +/).map((text) => ({ text, place: firstPart.place }));
-};
-
-/** Parses a list of weights. Reports every error, and returns null if there is any. */
-const readWeightList = (
-  rawParts: readonly TextPart[],
-  place: TextPart['place'],
-  report: ReportError,
-): readonly BasisPoints[] | null => {
-  const parts = splitWeightsWithoutCommas(rawParts);
-  if (parts.length === 0) {
-    report(place, 'At least one weight is required, such as `5, 10, 20, 50, 80`');
-    return null;
-  }
-  const weights: BasisPoints[] = [];
-  for (const part of parts) {
-    const weight = parseWeightInput(part.text);
-    if (weight.ok) weights.push(weight.value);
-    else report(part.place, weight.problem);
-  }
-  const orderError = findWeightOrderProblem(weights);
-  if (orderError !== null) report(place, orderError);
-  return orderError === null && weights.length === parts.length ? weights : null;
-};
-
-const DEFAULT_INTERVAL_MS = 60 * MS_PER_SECOND;
 const SHORT_INTERVAL_MS = 10 * MS_PER_SECOND;
-const DEFAULT_WEIGHTS: readonly BasisPoints[] = [500, 1_000, 2_000, 5_000, 8_000];
-/** The default weights for `route: replicas` omit 80%, which would need four canary pods for each stable pod. */
-const DEFAULT_REPLICAS_WEIGHTS: readonly BasisPoints[] = [500, 1_000, 2_000, 5_000];
 /** No real rollout needs this many steps, so a longer list is treated as a mistake. */
 const MAX_STEPS = 100;
-/**
- * Blue-green starts with a 5% step by default, because at 100% there is no stable traffic to compare the canary with.
- */
-const DEFAULT_BLUE_GREEN_WEIGHTS: readonly BasisPoints[] = [500];
-const DEFAULT_KEEP_STABLE_MS = 600 * MS_PER_SECOND;
 
 type SplitBy = 'router' | 'replicas' | 'selector';
 
@@ -109,26 +39,29 @@ export const readRolloutSteps = (reader: ConfigReader, splitBy: SplitBy): readon
   const stepsInput = reader.getInput('steps');
   const configuredSteps =
     stepsInput === null ? buildStepsFromWeights(reader, splitBy) : readStepsInput(stepsInput, reader);
-  if (stepsInput !== null) reportInputsConflictingWithSteps(reader, stepsInput);
+  if (stepsInput !== null) rejectInputsReplacedBySteps(reader, stepsInput);
   if (configuredSteps === null) return null;
   const steps = withZeroWeightMatchStep(configuredSteps, reader);
-  const place = getStepsPosition(reader);
-  if (steps.length > MAX_STEPS) reader.report(place, `Too many steps (${steps.length}). The maximum is ${MAX_STEPS}`);
-  if (splitBy === 'replicas' && steps.some((step) => step.weight >= ALL_TRAFFIC)) {
-    reader.report(
-      place,
-      'Weight `100` is unreachable with `route: replicas`, because stable keeps its pods. End below 100',
-    );
-  }
-  if (splitBy === 'selector') reportPartialWeightsWithSelector(steps, reader);
-  else reportUselessZeroWeight(steps, reader);
+  if (steps.length > MAX_STEPS)
+    reader.report(getStepsPosition(reader), `Too many steps (${steps.length}). The maximum is ${MAX_STEPS}`);
+  if (splitBy === 'replicas') rejectFullWeightWithReplicas(steps, reader);
+  if (splitBy === 'selector') rejectPartialWeightsWithSelector(steps, reader);
+  else rejectUselessZeroWeight(steps, reader);
   warnOfShortInterval(steps, reader);
   warnOfRatioLikeWeights(steps, reader);
   return steps;
 };
 
+const rejectFullWeightWithReplicas = (steps: readonly StepSpec[], reader: ConfigReader): void => {
+  if (steps.some((step) => step.weight >= ALL_TRAFFIC))
+    reader.report(
+      getStepsPosition(reader),
+      'Weight `100` is unreachable with `route: replicas`, because stable keeps its pods. End below 100',
+    );
+};
+
 /** `route: selector` only supports the weights 0 and 100, because a Service selects either stable or the canary. */
-const reportPartialWeightsWithSelector = (steps: readonly StepSpec[], reader: ConfigReader): void => {
+const rejectPartialWeightsWithSelector = (steps: readonly StepSpec[], reader: ConfigReader): void => {
   const weights = steps.map(({ weight }) => formatWeightInput(weight)).join(', ');
   if (weights === '0, 100') return;
   const advice = reader.getInput('steps') === null ? 'Remove `weights`' : 'Use one step for each';
@@ -137,6 +70,8 @@ const reportPartialWeightsWithSelector = (steps: readonly StepSpec[], reader: Co
     `\`route: selector\` switches all traffic at once, so the weights must be \`0, 100\`, not ${quoteUserValue(weights)}. ${advice}`,
   );
 };
+
+const INPUTS_NEEDING_ROUTER: readonly InputName[] = ['weights', 'steps', 'match', 'preview', 'mirror'];
 
 /**
  * Decides whether a blue-green rollout may switch the Service selector if no route is found. Custom weights, `match`,
@@ -147,16 +82,16 @@ export const resolveSelectorSwitchFallback = (
   route: RouteChoice | null,
   steps: readonly StepSpec[] | null,
 ): Pick<Spec, 'fallsBackToSelector'> => {
-  const needsRouter = ['weights', 'steps', 'match', 'preview', 'mirror'].some((name) => reader.getInput(name) !== null);
+  const needsRouter = INPUTS_NEEDING_ROUTER.some((name) => reader.getInput(name) !== null);
   // With default weights, a last weight of 100 means that the strategy is blue-green.
   return route === null && !needsRouter && steps?.at(-1)?.weight === ALL_TRAFFIC ? { fallsBackToSelector: true } : {};
 };
 
 /**
- * At weight 0, only `preview` or `match` requests reach the canary. Reports a step at weight 0 without either input, or
+ * At weight 0, only `preview` or `match` requests reach the canary. Rejects a step at weight 0 without either input, or
  * without later steps.
  */
-const reportUselessZeroWeight = ([first, ...laterSteps]: readonly StepSpec[], reader: ConfigReader): void => {
+const rejectUselessZeroWeight = ([first, ...laterSteps]: readonly StepSpec[], reader: ConfigReader): void => {
   if (first?.weight !== 0) return;
   const place = getStepsPosition(reader);
   if (laterSteps.length === 0)
@@ -170,22 +105,16 @@ const reportUselessZeroWeight = ([first, ...laterSteps]: readonly StepSpec[], re
 
 /** Returns the position at which to report errors about the steps as a whole. */
 const getStepsPosition = (reader: ConfigReader): SourcePosition =>
-  (reader.getInput('steps') ?? reader.getInput('weights') ?? reader.getInput('interval'))?.tree.place ?? {
-    file: 'weights',
-    line: null,
-    column: null,
-    path: '',
-  };
+  (reader.getInput('steps') ?? reader.getInput('weights') ?? reader.getInput('interval'))?.tree.place ??
+  locateInput(reader, 'weights');
 
-const reportInputsConflictingWithSteps = (reader: ConfigReader, stepsInput: InputValue): void => {
-  for (const name of ['weights', 'interval', 'strategy', 'keep-stable']) {
-    const conflictingInput = reader.getInput(name);
-    if (conflictingInput !== null)
-      reader.report(
-        conflictingInput.tree.place,
-        `\`${name}\` cannot be combined with \`steps\` (set in \`${stepsInput.tree.place.file}\`). Remove \`${name}\` or \`steps\``,
-      );
-  }
+const rejectInputsReplacedBySteps = (reader: ConfigReader, stepsInput: InputValue): void => {
+  for (const name of ['weights', 'interval', 'strategy', 'keep-stable'] as const)
+    rejectInputIfSet(
+      reader,
+      name,
+      `\`${name}\` cannot be combined with \`steps\` (set in \`${stepsInput.tree.place.file}\`). Remove \`${name}\` or \`steps\``,
+    );
 };
 
 /** Warns about weights such as `0.1, 0.5, 1`, which may be meant as ratios but are read as percentages. */
@@ -207,43 +136,47 @@ const warnOfShortInterval = (steps: readonly StepSpec[], reader: ConfigReader): 
   );
 };
 
+const getDefaultPercentages = (splitBy: SplitBy, isBlueGreen: boolean): readonly number[] => {
+  if (splitBy === 'selector') return [0];
+  if (isBlueGreen) return [DEFAULT_BLUE_GREEN_PERCENTAGE];
+  return splitBy === 'replicas' ? DEFAULT_REPLICAS_WEIGHT_PERCENTAGES : DEFAULT_WEIGHT_PERCENTAGES;
+};
+
 const buildStepsFromWeights = (reader: ConfigReader, splitBy: SplitBy): readonly StepSpec[] | null => {
   const isSelectorSwitch = splitBy === 'selector';
-  const isBlueGreen =
-    readChoiceInput(reader, 'strategy', ['canary', 'blue-green'], isSelectorSwitch ? 'blue-green' : 'canary') ===
-    'blue-green';
+  const defaultStrategy = isSelectorSwitch ? 'blue-green' : getInputDefinition('strategy').defaultValue;
+  const isBlueGreen = (readOptionalChoiceInput(reader, 'strategy') ?? defaultStrategy) === 'blue-green';
   if (isSelectorSwitch && !isBlueGreen)
     return reportStrategyConflict(
       reader,
       '`route: selector` switches all traffic at once. Set `strategy: blue-green`, or use `route: replicas` for a canary',
     );
-  const intervalMs = readDurationInput(reader, 'interval', DEFAULT_INTERVAL_MS, MS_PER_SECOND);
-  const keepMs = readDurationInput(reader, 'keep-stable', DEFAULT_KEEP_STABLE_MS, MS_PER_SECOND);
+  const intervalMs = readDurationInput(reader, 'interval');
+  const keepMs = readDurationInput(reader, 'keep-stable');
   const weightsInput = reader.getInput('weights');
-  const defaultWeights = splitBy === 'replicas' ? DEFAULT_REPLICAS_WEIGHTS : DEFAULT_WEIGHTS;
   if (weightsInput !== null && reader.hasTypeError(weightsInput.tree.place.path)) return null;
-  if (!isBlueGreen) reportKeepStableWithoutBlueGreen(reader);
+  if (!isBlueGreen) rejectKeepStableWithoutBlueGreen(reader);
   else if (splitBy === 'replicas')
     return reportStrategyConflict(
       reader,
       '`blue-green` sends all traffic to one version, but with `route: replicas` stable keeps receiving traffic. Use `route: selector`',
     );
-  const fallback = isSelectorSwitch ? [0] : isBlueGreen ? DEFAULT_BLUE_GREEN_WEIGHTS : defaultWeights;
-  const weights =
-    weightsInput === null
-      ? fallback
-      : readWeightList(splitOnCommasAndLines(weightsInput.tree), weightsInput.tree.place, reader.report);
-  const steps = weights?.map((weight) => ({ weight, intervalMs, approval: false })) ?? null;
-  if (steps === null || !isBlueGreen) return steps;
+  let weights: readonly BasisPoints[] | null;
+  if (weightsInput === null) weights = getDefaultPercentages(splitBy, isBlueGreen).map((percent) => percent * 100);
+  else weights = readWeightList(splitOnCommasAndLines(weightsInput.tree), weightsInput.tree.place, reader.report);
+  if (weights === null) return null;
+
+  const steps = weights.map((weight) => ({ weight, intervalMs, approval: false }));
+  if (!isBlueGreen) return steps;
   const partialSteps = steps.filter(({ weight }) => weight < ALL_TRAFFIC);
   return [...partialSteps, { weight: ALL_TRAFFIC, intervalMs: keepMs, approval: false }];
 };
 
 /**
- * Reports `keep-stable` without blue-green. It is tolerated in a shared config file if the workflow overrides
+ * Rejects `keep-stable` without blue-green. It is tolerated in a shared config file if the workflow overrides
  * `strategy`, because other releases may need it.
  */
-const reportKeepStableWithoutBlueGreen = (reader: ConfigReader): void => {
+const rejectKeepStableWithoutBlueGreen = (reader: ConfigReader): void => {
   const keepStableInput = reader.getInput('keep-stable');
   const isStrategyOverridden = keepStableInput?.source === 'file' && reader.getInput('strategy')?.source === 'input';
   if (keepStableInput !== null && !isStrategyOverridden)
@@ -260,10 +193,10 @@ const reportStrategyConflict = (reader: ConfigReader, message: string): null => 
 
 const readStepsInput = (stepsInput: InputValue, reader: ConfigReader): readonly StepSpec[] | null => {
   if (stepsInput.tree.kind !== 'list') return null;
-  const steps = stepsInput.tree.items.flatMap((item) => {
-    const step = item.kind === 'map' ? readStepEntry(item, reader) : null;
-    return step === null ? [] : [step];
-  });
+  const steps = stepsInput.tree.items
+    .filter((item) => item.kind === 'map')
+    .map((item) => readStepEntry(item, reader))
+    .filter((step) => step !== null);
   const orderError = findRepeatedWeightProblem(steps) ?? findWeightOrderProblem(steps.map((step) => step.weight));
   if (orderError !== null) reader.report(stepsInput.tree.place, orderError);
   return orderError === null && steps.length === stepsInput.tree.items.length ? steps : null;
@@ -288,10 +221,7 @@ const findRepeatedWeightProblem = (steps: readonly StepSpec[]): string | null =>
 
 const readStepEntry = (tree: MapTree, reader: ConfigReader): StepSpec | null => {
   reportUnknownKeys(tree, 'step', STEP_KEYS, reader.report);
-  const getScalar = (key: string) => {
-    const value = findMapEntry(tree, key)?.value;
-    return value?.kind === 'scalar' && !reader.hasTypeError(value.place.path) ? value : null;
-  };
+  const getScalar = (key: string): ScalarTree | null => getScalarField(reader, tree, key);
   const weightTree = getScalar('weight');
   const weight = weightTree === null ? null : parseWeightInput(weightTree.text.trim());
   if (weightTree !== null && weight?.ok === false) reader.report(weightTree.place, weight.problem);
@@ -301,13 +231,13 @@ const readStepEntry = (tree: MapTree, reader: ConfigReader): StepSpec | null => 
   if (weight?.ok !== true || interval?.ok === false) return null;
   return {
     weight: weight.value,
-    intervalMs: interval?.value ?? DEFAULT_INTERVAL_MS,
+    intervalMs: interval?.value ?? getDefaultDuration('interval'),
     approval: getScalar('approval')?.value === true,
   };
 };
 
-/** Reports steps whose total duration reaches `timeout`, because every healthy release would then time out. */
-export const reportStepsExceedingTimeout = (steps: readonly StepSpec[], timeoutMs: Ms, reader: ConfigReader): void => {
+/** Rejects steps whose total duration reaches `timeout`, because every healthy release would then time out. */
+export const rejectStepsExceedingTimeout = (steps: readonly StepSpec[], timeoutMs: Ms, reader: ConfigReader): void => {
   const totalMs = steps.reduce((sum, step) => sum + step.intervalMs, 0);
   if (totalMs < timeoutMs) return;
   const place = reader.getInput('timeout')?.tree.place ?? getStepsPosition(reader);

@@ -13,7 +13,7 @@ const MS_PER_DAY = 24 * MS_PER_HOUR;
 export const MAX_DURATION_MS: Ms = 120 * MS_PER_HOUR;
 
 /** The accepted spellings of each time unit, from the largest unit to the smallest. */
-const UNITS: readonly (readonly [length: Ms, words: RegExp])[] = [
+const UNITS: readonly (readonly [lengthMs: Ms, spellings: RegExp])[] = [
   [MS_PER_DAY, /^(?:d|days?)$/],
   [MS_PER_HOUR, /^(?:h|hrs?|hours?)$/],
   [MS_PER_MINUTE, /^(?:m|mins?|minutes?)$/],
@@ -30,7 +30,10 @@ export const formatDurationInput = (duration: Ms): string => {
     [Math.floor((duration % MS_PER_HOUR) / MS_PER_MINUTE), 'm'],
     [Math.floor((duration % MS_PER_MINUTE) / MS_PER_SECOND), 's'],
   ] as const;
-  const text = parts.flatMap(([count, unit]) => (count === 0 ? [] : [`${count}${unit}`])).join('');
+  const text = parts
+    .filter(([count]) => count !== 0)
+    .map(([count, unit]) => `${count}${unit}`)
+    .join('');
   return text === '' ? '0s' : text;
 };
 
@@ -46,6 +49,15 @@ export const parseDuration = (text: string, minMs: Ms, maxMs: Ms = MAX_DURATION_
   if (duration > maxMs)
     return problem(`${quoteUserValue(text)} is too long. The maximum is \`${formatDurationInput(maxMs)}\``);
   return ok(duration);
+};
+
+/**
+ * Parses a duration from the table of inputs. Throws if it is invalid, because that is a bug and not a user's error.
+ */
+export const parseDurationConstant = (text: string): Ms => {
+  const duration = parseMilliseconds(text);
+  if (duration === null) throw new Error(`Invalid duration in the table of inputs: ${text}`);
+  return duration;
 };
 
 /** Returns null if the text is not a duration, or if its units are out of order, as in the likely typo `30s1h`. */
