@@ -1,10 +1,6 @@
 import { basename, dirname, relative, sep } from 'node:path';
-import {
-  type ConfigResult,
-  deferControllerDependentErrors,
-  parseConfigToSpec,
-  type RawConfigText,
-} from '../config/read.ts';
+import type { RawConfigText } from '../config/create-reader.ts';
+import { type ConfigResult, deferControllerDependentErrors, parseConfigToSpec } from '../config/read.ts';
 import type { AdapterCatalog } from '../config/release/routes.ts';
 import { findCredentialsInText } from '../config/text/credentials.ts';
 import { DEFAULT_CONFIG_PATHS, describeMissingFile, findWorkspacePathProblem } from '../config/text/path.ts';
@@ -80,7 +76,7 @@ export const ADAPTER_CATALOG: AdapterCatalog = {
  */
 export const loadConfiguration = (run: Invocation): ConfigResult => {
   const nativeResult = loadConfigurationForMode(run, 'own');
-  if (!isInvalidConfig(nativeResult)) return nativeResult;
+  if (nativeResult.kind !== 'invalid') return nativeResult;
   return deferControllerDependentErrors(nativeResult, loadConfigurationForMode(run, 'followed'));
 };
 
@@ -121,23 +117,8 @@ export const loadConfigurationForMode = (run: Invocation, mode: 'own' | 'followe
   );
 };
 
-/** True if the configuration is valid, and is for `run`, `plan` or `rollback`. */
-export const isReleaseConfig = (config: ConfigResult): config is Extract<ConfigResult, { spec: unknown }> =>
-  'spec' in config;
-
-/** True if the configuration is valid, and is for a control command such as `abort` or `status`. */
-export const isControlConfig = (config: ConfigResult): config is Extract<ConfigResult, { control: unknown }> =>
-  'control' in config;
-
-export const isInvalidConfig = (config: ConfigResult): config is Extract<ConfigResult, { issues: unknown }> =>
-  'issues' in config;
-
-/** Lists the errors of an invalid configuration. The list is empty for a valid one. */
-export const listConfigErrors = (config: ConfigResult): readonly ConfigFinding[] =>
-  isInvalidConfig(config) ? config.issues : [];
-
 /** Returns the spec of the release or control command, or null if the configuration is invalid. */
 export const getParsedSpec = (config: ConfigResult): Spec | ControlSpec | null => {
-  if (isReleaseConfig(config)) return config.spec;
-  return isControlConfig(config) ? config.control : null;
+  if (config.kind === 'release') return config.spec;
+  return config.kind === 'control' ? config.control : null;
 };

@@ -5,7 +5,7 @@ import type { ConfigResult } from '../config/read.ts';
 import type { Conversions } from '../kube/manifests/read.ts';
 import { createLocalTools } from '../system/tools.ts';
 import { convertRejectedDocuments } from '../whole-release/objects/convert.ts';
-import { isControlConfig, loadConfiguration } from './configure.ts';
+import { loadConfiguration } from './configure.ts';
 import type { Invocation } from './invocation.ts';
 
 /**
@@ -18,7 +18,7 @@ export const loadConfigurationWithConversions = async (
   const unparsedManifests = new Set<string>();
   const config = loadConfiguration({ ...run, findConversions: (text) => void unparsedManifests.add(text) });
   // A command such as `abort` does not need the manifest, and must not wait for kubectl or Helm.
-  if (unparsedManifests.size === 0 || isControlConfig(config)) return { run, config };
+  if (unparsedManifests.size === 0 || config.kind === 'control') return { run, config };
 
   const { context, environment } = run;
   const workspace = context.workspace ?? process.cwd();

@@ -21,7 +21,7 @@ import {
   generateRandomToken,
   type RunIds,
 } from './compose.ts';
-import { getParsedSpec, isControlConfig, isReleaseConfig } from './configure.ts';
+import { getParsedSpec } from './configure.ts';
 import { loadConfigurationWithConversions } from './convert-manifests.ts';
 import type { Invocation } from './invocation.ts';
 import { createReportingContext, type ReportingContext } from './reporting.ts';
@@ -46,11 +46,11 @@ export const executeInvocation = async (
   // the canary.
   reporting.earlyWarnings.warn(config.warnings.filter(({ rule }) => rule !== 'metrics-not-configured'));
 
-  if (isControlConfig(config)) {
+  if (config.kind === 'control') {
     const result = await runControlCommandAndReply(run, reporting, config.control, ids);
     return { reporting, spec: config.control, result };
   }
-  if (isReleaseConfig(config)) {
+  if (config.kind === 'release') {
     const result = await authoriseAndRunRelease(run, reporting, config.spec, ids);
     return { reporting, spec: config.spec, result };
   }

@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { parseConfigToSpec } from '../config/read.ts';
+import { listConfigErrors, parseConfigToSpec } from '../config/read.ts';
 import type { Settings } from '../config/settings.ts';
 import { findWorkspacePathProblem } from '../config/text/path.ts';
 import { createInputTree, splitOnCommasAndLines } from '../config/text/tree.ts';
@@ -19,7 +19,7 @@ import { buildInvalidConfigRejection, buildKubeconfigRejection, buildRejection }
 import { routeKinds } from '../routers/index.ts';
 import { ok, problem, type Result } from '../util/units.ts';
 import { connectToCluster, generateRandomToken } from './compose.ts';
-import { ADAPTER_CATALOG, isControlConfig, listConfigErrors, toWorkspaceRelativePath } from './configure.ts';
+import { ADAPTER_CATALOG, toWorkspaceRelativePath } from './configure.ts';
 import { createEarlyWarningLog } from './early-warnings.ts';
 import { readWorkspaceFile } from './files/workspace-file.ts';
 import { listWorkspaceYamlFiles } from './files/workspace-folder.ts';
@@ -108,7 +108,7 @@ export const runMigrateCommand = async (run: Invocation): Promise<Result<Migrati
   // out all others.
   const config = parseConfigToSpec({ inputs: values, unknownInputs: unknown, file: null }, ADAPTER_CATALOG);
   for (const warning of config.warnings) run.log.warning(formatFindingWithPosition(warning));
-  if (!isControlConfig(config)) return problem(buildInvalidConfigRejection(listConfigErrors(config)));
+  if (config.kind !== 'control') return problem(buildInvalidConfigRejection(listConfigErrors(config)));
   const { namespace, deployment } = config.control;
   const paths = splitOnCommasAndLines(createInputTree('from', values['from']?.trim() || '.')).map(({ text }) => text);
   const readsCluster = paths.join().toLowerCase() === CLUSTER_SOURCE;

@@ -17,16 +17,14 @@ import { buildReleaseSpec } from './release-spec.ts';
 import { redactConfigFindings } from './secrets/without-credentials.ts';
 import { readRunSettings, type Settings } from './settings.ts';
 
-export type { RawConfigText };
-
 /**
  * The result of parsing the configuration. Settings are always included, with defaults for invalid values, because they
  * are needed to report a rejection too.
  */
 export type ConfigResult = (
-  | { readonly spec: Spec }
-  | { readonly control: ControlSpec }
-  | { readonly issues: readonly ConfigFinding[] }
+  | { readonly kind: 'release'; readonly spec: Spec }
+  | { readonly kind: 'control'; readonly control: ControlSpec }
+  | { readonly kind: 'invalid'; readonly issues: readonly ConfigFinding[] }
 ) & { readonly settings: Settings; readonly warnings: readonly Finding[]; readonly allow: readonly string[] };
 
 /**
@@ -89,8 +87,9 @@ const parseReleaseConfig = (command: Spec['command'], context: ParseContext): Co
   const spec = buildReleaseSpec(reader, isAnalysisSkipped ? withSingleStep(inputs) : inputs, command);
 
   const { allow } = inputs.surroundings;
-  if (spec === null || issues.length > 0) return { issues: sortByPosition(issues), settings, allow, warnings };
-  return { spec, settings, allow, warnings };
+  if (spec === null || issues.length > 0)
+    return { kind: 'invalid', issues: sortByPosition(issues), settings, allow, warnings };
+  return { kind: 'release', spec, settings, allow, warnings };
 };
 
 const withIneffectiveGatesAsWarnings = (reader: ConfigReader, warnings: Finding[]): ConfigReader => ({
@@ -122,17 +121,17 @@ const parseControlConfig = (
 
   const { allow } = inputs.surroundings;
   const sortedIssues = sortByPosition(issues);
-  if (requestedCommand === null) return { issues: sortedIssues, settings, allow, warnings };
+  if (requestedCommand === null) return { kind: 'invalid', issues: sortedIssues, settings, allow, warnings };
 
   const sources = { inputs: listSetInputNames(text), file: text.file?.path ?? null };
   const blockingIssues = selectBlockingIssues(sortedIssues, command, reader, sources);
-  if (blockingIssues.length > 0) return { issues: blockingIssues, settings, allow, warnings };
-  if (control === null) return { issues: sortedIssues, settings, allow, warnings };
+  if (blockingIssues.length > 0) return { kind: 'invalid', issues: blockingIssues, settings, allow, warnings };
+  if (control === null) return { kind: 'invalid', issues: sortedIssues, settings, allow, warnings };
 
   const ignoredErrors = sortedIssues.map((issue) =>
     downgradeToWarning({ ...issue, message: `${issue.message} (ignored by \`${requestedCommand}\`)` }),
   );
-  return { control, settings, allow, warnings: [...warnings, ...ignoredErrors] };
+  return { kind: 'control', control, settings, allow, warnings: [...warnings, ...ignoredErrors] };
 };
 
 /** Suppresses the findings that are only about a new release, for a command that acts on an existing rollout. */
@@ -150,10 +149,10 @@ const withOtherEnvironmentIssues = (
 ): ConfigResult => {
   const hasExternalController = text.hasExternalController ?? false;
   const validatePartialConfig = (inputs: RawConfigText['inputs'], file: ConfigFile): readonly ConfigFinding[] =>
-    getConfigIssues(
+    listConfigErrors(
       parseSelectedConfig({ inputs, unknownInputs: [], file, hasExternalController, isPartial: true }, catalog),
     );
-  const knownIssues = getConfigIssues(result);
+  const knownIssues = listConfigErrors(result);
   const otherFindings = checkOtherEnvironments(
     text,
     { command: getParsedCommand(result), knownIssues },
@@ -163,17 +162,19 @@ const withOtherEnvironmentIssues = (
   const warnings = [...result.warnings, ...otherFindings.warnings];
   if (otherFindings.issues.length === 0) return { ...result, warnings };
   const issues = sortByPosition([...knownIssues, ...otherFindings.issues]);
-  return { issues, settings: result.settings, allow: result.allow, warnings };
+  return { kind: 'invalid', issues, settings: result.settings, allow: result.allow, warnings };
 };
 
 /** A rejected configuration counts as `run`, so that its report also lists the errors of other environments. */
 const getParsedCommand = (result: ConfigResult): CommandChoice => {
-  if ('spec' in result) return result.spec.command;
-  if ('control' in result) return result.control.command;
+  if (result.kind === 'release') return result.spec.command;
+  if (result.kind === 'control') return result.control.command;
   return 'run';
 };
 
-const getConfigIssues = (result: ConfigResult): readonly ConfigFinding[] => ('issues' in result ? result.issues : []);
+/** Lists the errors of an invalid configuration. The list is empty for a valid one. */
+export const listConfigErrors = (result: ConfigResult): readonly ConfigFinding[] =>
+  result.kind === 'invalid' ? result.issues : [];
 
 const sortByPosition = (issues: readonly ConfigFinding[]): readonly ConfigFinding[] =>
   issues.toSorted(({ at: a }, { at: b }) => {
@@ -186,11 +187,12 @@ const sortByPosition = (issues: readonly ConfigFinding[]): readonly ConfigFindin
  * Rollout as `deployment`. Defers these errors until the cluster has been read.
  */
 export const deferControllerDependentErrors = (
-  rejection: Extract<ConfigResult, { issues: unknown }>,
+  rejection: Extract<ConfigResult, { kind: 'invalid' }>,
   controllerResult: ConfigResult,
 ): ConfigResult => {
-  if ('control' in controllerResult) return controllerResult.control.engine === 'none' ? rejection : controllerResult;
-  if (!('spec' in controllerResult)) return rejection;
+  if (controllerResult.kind === 'control')
+    return controllerResult.control.engine === 'none' ? rejection : controllerResult;
+  if (controllerResult.kind !== 'release') return rejection;
   const { followed, engine } = controllerResult.spec;
   if (followed === undefined || engine === 'none' || (followed.foreign.length > 0 && !followed.isKindNamed))
     return rejection;

@@ -7,8 +7,10 @@ export type ConfigFinding = Finding & { readonly rule: RuleId; readonly at: Posi
 export const hasPosition = (candidate: Finding): candidate is ConfigFinding => candidate.at !== undefined;
 
 /** Formats a position as `.github/canary.yml:14:9`, or as just the input's name if it has no line. */
-export const formatPosition = ({ file, line, column }: Position): string =>
-  [file, ...(line === null ? [] : [line, ...(column === null ? [] : [column])])].join(':');
+export const formatPosition = ({ file, line, column }: Position): string => {
+  if (line === null) return file;
+  return column === null ? `${file}:${line}` : `${file}:${line}:${column}`;
+};
 
 export const createConfigFinding = (rule: RuleId, at: Position, message: string): ConfigFinding => ({
   ...createFinding(rule, formatPosition(at), message),

@@ -114,11 +114,11 @@ export const buildControlCommandHeadline = (
   const countText = rollouts.length === 1 ? '1 open rollout' : `${rollouts.length} open rollouts`;
   if (reason.code === 'listed') {
     if (first === undefined) return inlineText`⚪ no rollout is open${inCluster}`;
+    if (rollouts.length === 1)
+      return inlineText`${getRolloutStatusIcon(first)} ${formatRolloutEntryName(first, cluster)}: ${describeRolloutPhase(first, now)}`;
     const orphanedCount = rollouts.filter(isRolloutOrphaned).length;
-    const orphanedText = orphanedCount === 0 ? '' : `, ${orphanedCount} of them orphaned`;
-    return rollouts.length === 1
-      ? inlineText`${getRolloutStatusIcon(first)} ${formatRolloutEntryName(first, cluster)}: ${describeRolloutPhase(first, now)}`
-      : inlineText`${orphanedCount === 0 ? '⚪' : '⚠️'} ${countText}${inCluster}${orphanedText}`;
+    if (orphanedCount === 0) return inlineText`⚪ ${countText}${inCluster}`;
+    return inlineText`⚠️ ${countText}${inCluster}, ${orphanedCount} of them orphaned`;
   }
   if (reason.code === 'swept' || reason.code === 'sweep-failed') {
     const failedCount = rollouts.filter((entry) => entry.failed).length;

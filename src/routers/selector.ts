@@ -236,9 +236,8 @@ export const selectorRouter: TrafficRouter = {
   original: () => null,
   current: (cache, target) => {
     const selectedVersion = readSelectedVersion(cache, target);
-    return selectedVersion.ok
-      ? ok(toWeightOnlyTraffic(selectedVersion.value === 'canary' ? ALL_TRAFFIC : 0))
-      : selectedVersion;
+    if (!selectedVersion.ok) return selectedVersion;
+    return ok(toWeightOnlyTraffic(selectedVersion.value === 'canary' ? ALL_TRAFFIC : 0));
   },
   plan: planSelectorSwitch,
   planRollback: (cache, target, guard) =>

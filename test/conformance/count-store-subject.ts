@@ -65,7 +65,7 @@ export const parseVendorInputs = (inputs: Inputs, file: string | null = null): C
 
 export const buildVendorSpec = (inputs: Inputs): Spec => {
   const result = parseVendorInputs(inputs);
-  assert('spec' in result, JSON.stringify(result));
+  assert(result.kind === 'release', JSON.stringify(result));
   return result.spec;
 };
 

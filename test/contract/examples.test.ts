@@ -75,7 +75,7 @@ const listConfigErrors = (inputs: Readonly<Record<string, string>>, file: string
     },
     catalogue,
   );
-  return 'issues' in parsed ? parsed.issues.map(formatFindingWithPosition) : [];
+  return parsed.kind === 'invalid' ? parsed.issues.map(formatFindingWithPosition) : [];
 };
 
 const isConfigFile = ({ document }: YamlExample): boolean => 'deployment' in asYamlMap(document);

@@ -1,9 +1,9 @@
 // Fills in the inputs that the flags of `init` leave out, by reading the cluster. Nothing is written to the cluster.
 
-import { ADAPTER_CATALOG, isReleaseConfig, listConfigErrors } from '../../bootstrap/configure.ts';
+import { ADAPTER_CATALOG } from '../../bootstrap/configure.ts';
 import { readWorkspaceFile } from '../../bootstrap/files/workspace-file.ts';
 import type { PermissionsInput } from '../../commands/permissions.ts';
-import { type ConfigResult, parseConfigToSpec } from '../../config/read.ts';
+import { type ConfigResult, listConfigErrors, parseConfigToSpec } from '../../config/read.ts';
 import type { ConnectedCluster } from '../../kube/client/cluster.ts';
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
@@ -47,7 +47,7 @@ export const buildDiscoveryInput = async (
   cluster: ConnectedCluster,
 ): Promise<Result<PreflightContext & PermissionsInput, StopReason>> => {
   const config = parseConfigFromFlags(cli, values);
-  if (!isReleaseConfig(config)) return problem(buildInvalidConfigRejection(listConfigErrors(config)));
+  if (config.kind !== 'release') return problem(buildInvalidConfigRejection(listConfigErrors(config)));
   const input = await buildCliPreflightInput(cli, config, cluster);
   return ok({ ...input, ...(await buildPreflightContext(input)) });
 };

@@ -1,6 +1,7 @@
 // The `rbac` subcommand prints the ServiceAccount and the RBAC permissions that a configuration needs.
 import { Option } from 'commander';
-import { isReleaseConfig, listConfigErrors, loadConfiguration } from '../../bootstrap/configure.ts';
+import { loadConfiguration } from '../../bootstrap/configure.ts';
+import { listConfigErrors } from '../../config/read.ts';
 import type { ConnectedCluster } from '../../kube/client/cluster.ts';
 import { getApiGroup } from '../../kube/objects/objects.ts';
 import { buildInvalidConfigRejection } from '../../model/rejection.ts';
@@ -28,9 +29,9 @@ const PLACEHOLDER_IMAGE = 'app:next';
 const readConfigForRbac = ({ run }: CliContext): Result<SpecWithSettings, StopReason> => {
   const { values } = run.inputs;
   let config = loadConfiguration(withInputValues(run, { command: 'plan' }));
-  if (!isReleaseConfig(config) && !('image' in values) && !('manifest' in values))
+  if (config.kind !== 'release' && !('image' in values) && !('manifest' in values))
     config = loadConfiguration(withInputValues(run, { command: 'plan', image: PLACEHOLDER_IMAGE }));
-  return isReleaseConfig(config) ? ok(config) : problem(buildInvalidConfigRejection(listConfigErrors(config)));
+  return config.kind === 'release' ? ok(config) : problem(buildInvalidConfigRejection(listConfigErrors(config)));
 };
 
 const BUILT_IN_GROUPS = ['', 'apps', 'autoscaling', 'policy', 'networking.k8s.io', 'metrics.k8s.io'];

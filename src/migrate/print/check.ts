@@ -47,7 +47,7 @@ export const validateGeneratedConfig = (
   const file = { path: GENERATED_CONFIG_PATH, text: formatConfigAsYaml(config) };
   const configResult = parseConfigToSpec({ inputs: Object.fromEntries(inputs), unknownInputs: [], file }, catalogue);
   return {
-    issues: 'issues' in configResult ? configResult.issues : [],
+    issues: configResult.kind === 'invalid' ? configResult.issues : [],
     warnings: configResult.warnings.map(formatFindingWithPosition),
   };
 };

@@ -22,7 +22,7 @@ const parseConfigFile = (text: string, inputs: Inputs): ConfigResult =>
 
 const listConfigErrors = (text: string, inputs: Inputs): readonly Finding[] => {
   const result = parseConfigFile(text, inputs);
-  return 'issues' in result ? result.issues : [];
+  return result.kind === 'invalid' ? result.issues : [];
 };
 
 /** Builds a matcher for an error with this rule id and position, whose message quotes these values in order. */
@@ -34,7 +34,8 @@ const buildErrorMatcher = (rule: string, where: string, ...quotedValues: readonl
 
 const parseValidSpec = (text: string, inputs: Inputs): Spec => {
   const result = parseConfigFile(text, inputs);
-  if (!('spec' in result)) throw new Error(listConfigErrors(text, inputs).map(formatFindingWithPosition).join('\n'));
+  if (result.kind !== 'release')
+    throw new Error(listConfigErrors(text, inputs).map(formatFindingWithPosition).join('\n'));
   return result.spec;
 };
 
@@ -166,7 +167,7 @@ describe('an error in another environment', () => {
     (command) => {
       const result = parseConfigFile(buildFileWithProduction('hold: long'), { ...STAGING, command, image: '' });
 
-      expect('issues' in result).toBe(false);
+      expect(result.kind === 'invalid').toBe(false);
       expect(result.warnings.at(-1)).toMatchObject(
         buildErrorMatcher('invalid-duration', 'canary.yml:7:11', 'production'),
       );

@@ -114,7 +114,7 @@ describe('the input table', () => {
       ADAPTER_CATALOG,
     );
 
-    expect('issues' in result ? result.issues.map(formatFindingWithPosition) : []).toEqual([]);
+    expect(result.kind === 'invalid' ? result.issues.map(formatFindingWithPosition) : []).toEqual([]);
     // `status` and `migrate` downgrade errors to warnings.
     expect(result.warnings.filter(({ at }) => at !== undefined).map(formatFindingWithPosition)).toEqual([]);
   });

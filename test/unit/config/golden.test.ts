@@ -52,7 +52,7 @@ const parseCase = (testCase: unknown): ConfigResult => {
 
 const parseDefaults = () => {
   const [release, status] = [parseCase({}), parseCase({ inputs: { command: 'status' } })];
-  if (!('spec' in release && 'control' in status)) throw new Error('The default config is invalid');
+  if (!(release.kind === 'release' && status.kind === 'control')) throw new Error('The default config is invalid');
   const { spec, settings, warnings } = release;
   return { spec, control: status.control, settings, warnings: warnings.map(formatFindingWithPosition) };
 };
@@ -82,12 +82,12 @@ const formatWarning = (warning: Finding): string => {
 
 const formatResult = (result: ConfigResult): readonly string[] => {
   const warnings = result.warnings.map(formatWarning);
-  if ('issues' in result) {
+  if (result.kind === 'invalid') {
     const errors = result.issues.map((issue) => `${formatFindingWithPosition(issue)}  [${issue.at.path}]`);
     return ['rejected', ...errors, ...warnings];
   }
   const settings = listDifferences('settings', DEFAULTS.settings, result.settings);
-  if ('spec' in result)
+  if (result.kind === 'release')
     return ['valid spec', ...warnings, ...listDifferences('spec', DEFAULTS.spec, result.spec), ...settings];
   return ['valid control', ...warnings, ...listDifferences('control', DEFAULTS.control, result.control), ...settings];
 };

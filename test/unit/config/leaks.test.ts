@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import type { RawConfigText } from '../../../src/config/create-reader.ts';
 import { INPUTS } from '../../../src/config/inputs/inputs.ts';
-import { type ConfigResult, parseConfigToSpec, type RawConfigText } from '../../../src/config/read.ts';
+import { type ConfigResult, parseConfigToSpec } from '../../../src/config/read.ts';
 import { formatFindingWithPosition } from '../../../src/findings/position.ts';
 import { chooseCaseCount } from '../../case-sampling.ts';
 import { TEST_ADAPTER_CATALOG, VALID_CONFIG_FILE, VALID_INPUTS } from './fixtures.ts';
@@ -47,7 +48,7 @@ const anyCredentialTemplate = fc
   .chain(([name, forms]) => fc.record({ name: fc.constant(name), form: fc.constantFrom(...forms) }));
 
 const listFindingTexts = (result: ConfigResult): readonly string[] =>
-  [...result.warnings, ...('issues' in result ? result.issues : [])].flatMap((finding) => [
+  [...result.warnings, ...(result.kind === 'invalid' ? result.issues : [])].flatMap((finding) => [
     formatFindingWithPosition(finding),
     finding.where,
     finding.at?.path ?? '',

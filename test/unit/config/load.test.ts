@@ -13,7 +13,7 @@ const parseInputs = (inputs: Inputs) =>
 
 const parseLoadSpec = (inputs: Inputs) => {
   const result = parseInputs(inputs);
-  if (!('spec' in result)) throw new Error(JSON.stringify(result));
+  if (result.kind !== 'release') throw new Error(JSON.stringify(result));
   return result.spec.load;
 };
 
@@ -62,7 +62,7 @@ test.each<[string, Inputs, string]>([
   const result = parseInputs(inputs);
 
   expect(result).toMatchObject({ issues: [{ rule: 'invalid-load', at: { file } }] });
-  expect(JSON.stringify('issues' in result && result.issues)).not.toMatch(/hunter2|Bearer abc/);
+  expect(JSON.stringify(result.kind === 'invalid' && result.issues)).not.toMatch(/hunter2|Bearer abc/);
 });
 
 test.each(['/a', '{ path: /a, rate: 25 }'])(

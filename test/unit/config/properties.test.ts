@@ -1,8 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import type { RawConfigText } from '../../../src/config/create-reader.ts';
 import { COMMANDS, isControlCommand } from '../../../src/config/inputs/commands.ts';
 import { INPUTS } from '../../../src/config/inputs/inputs.ts';
-import { parseConfigToSpec, type RawConfigText } from '../../../src/config/read.ts';
+import { parseConfigToSpec } from '../../../src/config/read.ts';
 import { formatWeightInput } from '../../../src/config/release/weights.ts';
 import { listInputSecrets } from '../../../src/config/secrets/secrets.ts';
 import { formatDurationInput, parseDuration } from '../../../src/config/text/durations.ts';
@@ -51,7 +52,7 @@ describe('arbitrary config text', () => {
       fc.property(anyRawConfig, (text) => {
         const result = parseConfigToSpec(text, TEST_ADAPTER_CATALOG);
 
-        if (!('issues' in result)) return;
+        if (result.kind !== 'invalid') return;
         expect(result.issues.length).toBeGreaterThan(0);
         const lines = (text.file?.text ?? '').split('\n');
         for (const issue of result.issues) {
@@ -85,7 +86,7 @@ describe('arbitrary config text', () => {
         TEST_ADAPTER_CATALOG,
       );
 
-      expect('issues' in result).toBe(true);
+      expect(result.kind === 'invalid').toBe(true);
     }
   });
 
@@ -98,7 +99,7 @@ describe('arbitrary config text', () => {
       TEST_ADAPTER_CATALOG,
     );
 
-    expect('issues' in result && result.issues.some(({ rule }) => rule === 'invalid-yaml')).toBe(true);
+    expect(result.kind === 'invalid' && result.issues.some(({ rule }) => rule === 'invalid-yaml')).toBe(true);
   });
 });
 
@@ -115,7 +116,7 @@ describe('arbitrary config text with a valid target in the inputs', () => {
           TEST_ADAPTER_CATALOG,
         );
 
-        expect('control' in result && result.control).toMatchObject({
+        expect(result.kind === 'control' && result.control).toMatchObject({
           command,
           deployment: 'checkout',
           namespace: 'shop',
@@ -138,7 +139,7 @@ describe('arbitrary config text with a valid target in the inputs', () => {
         );
 
         const downgradedErrors = urgentResult.warnings.filter(({ at }) => at !== undefined);
-        expect('issues' in strictResult ? strictResult.issues.length : 0).toBe(downgradedErrors.length);
+        expect(strictResult.kind === 'invalid' ? strictResult.issues.length : 0).toBe(downgradedErrors.length);
       }),
       SLOW_PROPERTY_OPTIONS,
     );
@@ -155,8 +156,8 @@ describe('arbitrary config text with a valid target in the inputs', () => {
           TEST_ADAPTER_CATALOG,
         );
 
-        if ('issues' in result) expect(file).not.toBeNull();
-        else expect('control' in result).toBe(isControlCommand(command));
+        if (result.kind === 'invalid') expect(file).not.toBeNull();
+        else expect(result.kind === 'control').toBe(isControlCommand(command));
       }),
       SLOW_PROPERTY_OPTIONS,
     );
@@ -176,7 +177,7 @@ describe('valid inputs', () => {
 
         const result = parseConfigToSpec({ inputs, unknownInputs: [], file: null }, TEST_ADAPTER_CATALOG);
 
-        expect('spec' in result ? result.spec.steps.map((step) => step.weight) : result).toEqual(points);
+        expect(result.kind === 'release' ? result.spec.steps.map((step) => step.weight) : result).toEqual(points);
       }),
       PROPERTY_OPTIONS,
     );
@@ -195,7 +196,7 @@ describe('valid inputs', () => {
         const result = parseConfigToSpec({ inputs, unknownInputs: [], file: null }, TEST_ADAPTER_CATALOG);
 
         const [first] = points;
-        const until = 'spec' in result ? result.spec.conduct.until : null;
+        const until = result.kind === 'release' ? result.spec.conduct.until : null;
         expect(until).toEqual(points.includes(untilWeight) ? { kind: 'weight', weight: untilWeight } : null);
         const inputsUntilFirstWeight = { ...inputs, until: formatWeightInput(first ?? 0) };
         expect(
@@ -220,7 +221,7 @@ describe('valid inputs', () => {
           TEST_ADAPTER_CATALOG,
         );
 
-        const approval = 'spec' in result ? result.spec.conduct.approval.approvers : result;
+        const approval = result.kind === 'release' ? result.spec.conduct.approval.approvers : result;
         expect(approval).toEqual(logins.map((name) => name.toLowerCase()));
       }),
       PROPERTY_OPTIONS,

@@ -21,10 +21,10 @@ export const parseQueryMetric = (
     { inputs: { ...VALID_INPUTS, metrics }, unknownInputs: [], file: null },
     TEST_ADAPTER_CATALOG,
   );
-  const metric = 'spec' in result ? result.spec.metrics[0] : undefined;
+  const metric = result.kind === 'release' ? result.spec.metrics[0] : undefined;
   return {
     metric: metric?.kind === 'measured' ? metric : null,
-    errors: 'issues' in result ? result.issues.map(({ at }) => at.path) : [],
+    errors: result.kind === 'invalid' ? result.issues.map(({ at }) => at.path) : [],
     warnings: result.warnings,
   };
 };

@@ -24,7 +24,7 @@ const parseWithVendor = (vendor: string, inputs: Inputs): ConfigResult =>
   parseVendorInputs({ ...buildProviderInputs(vendor, 'https://store.example'), ...inputs });
 
 const listRuleIds = (result: ConfigResult) => ({
-  errors: 'issues' in result ? [...new Set(result.issues.map(({ rule }) => rule))] : [],
+  errors: result.kind === 'invalid' ? [...new Set(result.issues.map(({ rule }) => rule))] : [],
   others: result.warnings.map(({ rule }) => rule),
 });
 

@@ -14,7 +14,7 @@ const checkWithSchemaAndParser = (text: string): readonly [bySchema: boolean, by
     { inputs: VALID_INPUTS, unknownInputs: [], file: { path: 'canary.yml', text } },
     TEST_ADAPTER_CATALOG,
   );
-  return [validateAgainstSchema(parse(text)), 'spec' in result];
+  return [validateAgainstSchema(parse(text)), result.kind === 'release'];
 };
 
 const QUERY_METRIC = '  - name: a\n    query: up{pod=~"{{pods}}"}\n';

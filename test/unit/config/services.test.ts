@@ -31,13 +31,13 @@ const parseConfigFile = (text: string, inputs: Inputs): ConfigResult =>
     TEST_ADAPTER_CATALOG,
   );
 
-const getConfigErrors = (result: ConfigResult) => ('issues' in result ? result.issues : []);
+const getConfigErrors = (result: ConfigResult) => (result.kind === 'invalid' ? result.issues : []);
 const listErrorPositionsAndRules = (text: string, inputs: Inputs): readonly string[] =>
   getConfigErrors(parseConfigFile(text, inputs)).map(({ where, rule }) => `${where} ${rule}`);
 
 const describeParsedSteps = (text: string, inputs: Inputs): string => {
   const result = parseConfigFile(text, inputs);
-  if (!('spec' in result)) throw new Error(getConfigErrors(result).map(formatFindingWithPosition).join('\n'));
+  if (result.kind !== 'release') throw new Error(getConfigErrors(result).map(formatFindingWithPosition).join('\n'));
   return result.spec.steps.map(({ weight, intervalMs }) => `${weight / 100}%/${intervalMs / 60_000}m`).join(' ');
 };
 

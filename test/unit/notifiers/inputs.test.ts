@@ -11,7 +11,7 @@ const parseNotifierInputs = (inputs: Readonly<Record<string, string>>, text = ''
     { inputs: { ...VALID_INPUTS, ...inputs }, unknownInputs: [], file: { path: 'canary.yml', text } },
     TEST_ADAPTER_CATALOG,
   );
-  return { ...result, messages: 'issues' in result ? result.issues.map(({ message }) => message) : [] };
+  return { ...result, messages: result.kind === 'invalid' ? result.issues.map(({ message }) => message) : [] };
 };
 
 test.each([

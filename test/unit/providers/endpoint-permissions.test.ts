@@ -13,7 +13,7 @@ test.each([
     { inputs: { ...VALID_INPUTS, metrics }, unknownInputs: [], file: null },
     TEST_ADAPTER_CATALOG,
   );
-  if (!('spec' in result)) throw new Error(JSON.stringify(result));
+  if (result.kind !== 'release') throw new Error(JSON.stringify(result));
 
   expect(
     listEndpointMetricPermissions(result.spec, 'shop').map((permission) => [permission.resource, permission.name]),

@@ -39,9 +39,9 @@ export const parseLoginOrMessages = (inputs: StringMap, file?: string): AuthSpec
     },
     { routeKinds: [], wordsInstead: [], presets: [] },
   );
-  if ('issues' in result) return result.issues.map(({ message }) => message).join('\n');
+  if (result.kind === 'invalid') return result.issues.map(({ message }) => message).join('\n');
   return (
-    ('spec' in result ? result.spec.sources.prometheus?.login : null) ??
+    (result.kind === 'release' ? result.spec.sources.prometheus?.login : null) ??
     result.warnings.map(({ message }) => message).join('\n')
   );
 };

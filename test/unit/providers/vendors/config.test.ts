@@ -15,7 +15,7 @@ const buildCounterInputs = (text: string): Inputs => ({
 });
 const listInputErrors = (inputs: Inputs, file: string | null = null): readonly string[] => {
   const result = parseVendorInputs(inputs, file);
-  return 'issues' in result ? [...new Set(result.issues.map(({ message }) => message))] : [];
+  return result.kind === 'invalid' ? [...new Set(result.issues.map(({ message }) => message))] : [];
 };
 
 describe('inputs of a metrics vendor', () => {

@@ -10,7 +10,7 @@ const validateVendorInputs = (
 ): { readonly errors: readonly string[]; readonly warnings: readonly string[] } => {
   const result = parseVendorInputs({ ...buildProviderInputs(name, 'https://store.example'), ...inputs });
   return {
-    errors: 'issues' in result ? result.issues.map(({ message }) => message) : [],
+    errors: result.kind === 'invalid' ? result.issues.map(({ message }) => message) : [],
     warnings: result.warnings.map(({ message }) => message),
   };
 };
