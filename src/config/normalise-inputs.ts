@@ -1,5 +1,6 @@
 // Normalises the different ways to write an input: surrounding quotes, list syntax and boolean synonyms.
 
+import { getOwnValue } from '../util/shape.ts';
 import { findInputDefinition, type InputName } from './inputs/inputs.ts';
 import { extractImagesFromJson } from './release/build-output.ts';
 import { stripSurroundingQuotes } from './text/quotes.ts';
@@ -78,6 +79,6 @@ const BOOLEAN_SYNONYMS: Readonly<Record<string, readonly string[]>> = {
 const stripSeparators = (text: string): string => text.replaceAll(/[\s_/%-]/g, '');
 
 export const findMatchingChoice = (lowerCaseText: string, choices: readonly string[]): string | null =>
-  [lowerCaseText, ...(BOOLEAN_SYNONYMS[lowerCaseText] ?? [])].find((word) => choices.includes(word)) ??
+  [lowerCaseText, ...(getOwnValue(BOOLEAN_SYNONYMS, lowerCaseText) ?? [])].find((word) => choices.includes(word)) ??
   choices.find((word) => stripSeparators(word) === stripSeparators(lowerCaseText)) ??
   null;

@@ -13,6 +13,10 @@ export const asString = (value: unknown): string | null => (typeof value === 'st
 export const asCount = (value: unknown): number | null =>
   typeof value === 'number' && Number.isSafeInteger(value) && value >= 0 ? value : null;
 
+/** Looks up an untrusted key in a table. A plain lookup would also find inherited members, such as `constructor`. */
+export const getOwnValue = <Value>(table: Readonly<Record<string, Value>>, key: string): Value | undefined =>
+  Object.hasOwn(table, key) ? table[key] : undefined;
+
 const withSortedKeys = (record: UnknownRecord): UnknownRecord =>
   Object.fromEntries(Object.entries(record).sort(([a], [b]) => (a < b ? -1 : 1)));
 

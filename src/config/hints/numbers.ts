@@ -1,5 +1,6 @@
 import { roundOffFloatError } from '../../promql/arithmetic.ts';
 import { parsePromql } from '../../promql/expression.ts';
+import { getOwnValue } from '../../util/shape.ts';
 import { getRatioFullScale, parseCounterRatio } from '../metrics/counter-ratios.ts';
 import { normalisePromql } from '../metrics/normalise-query.ts';
 import { inferQueryScale, type UnitDimension } from '../metrics/query-scale.ts';
@@ -26,7 +27,7 @@ const MILLICORES = new RegExp(`^${NUMBER_PATTERN}m$`);
 export const parseThresholdInQueryUnit = (key: string, text: string, metric: MapTree): number | null => {
   if (PLAIN_NUMBER.test(text)) return Number(text);
   if (DECIMAL_COMMA_NUMBER.test(text)) return Number(text.replace(',', '.'));
-  const comparedNumber = COMPARISON_BY_KEY[key]?.exec(text)?.[1];
+  const comparedNumber = getOwnValue(COMPARISON_BY_KEY, key)?.exec(text)?.[1];
   if (comparedNumber !== undefined) return Number(comparedNumber);
   const quantity = parseThresholdQuantity(text);
   if (quantity === null) return null;

@@ -1,5 +1,6 @@
 import { getInputPosition } from '../../findings/position.ts';
 import type { FindConversions } from '../../kube/manifests/read.ts';
+import { getOwnValue } from '../../util/shape.ts';
 import type { Ms } from '../../util/units.ts';
 import { getInputDefinition, type InputChoice, type InputName, type InputNameWith } from '../inputs/inputs.ts';
 import { MAX_DURATION_MS, MS_PER_SECOND, parseDuration, parseDurationConstant } from '../text/durations.ts';
@@ -109,7 +110,7 @@ const CHOICE_SYNONYMS: Readonly<Record<string, string>> = {
 };
 
 const suggestChoice = (text: string, choices: readonly string[]): string => {
-  const synonym = CHOICE_SYNONYMS[text.toLowerCase()] ?? '';
+  const synonym = getOwnValue(CHOICE_SYNONYMS, text.toLowerCase()) ?? '';
   return choices.includes(synonym) ? `. Did you mean \`${synonym}\`?` : suggestClosestName(text, choices);
 };
 

@@ -1,6 +1,7 @@
 // Reads `allow`, `copy` and `promote-at`.
 
 import { type ClusterOptionsSpec, COPIED_KINDS, type CopiedKind } from '../../model/spec.ts';
+import { getOwnValue } from '../../util/shape.ts';
 import { getInputDefinition, type InputName } from '../inputs/inputs.ts';
 import { type ConfigReader, getValidInput, readInputAsOneOf } from '../reader/fields.ts';
 import { splitOnCommasAndLines, type TextPart } from '../text/tree.ts';
@@ -44,7 +45,8 @@ const readPromoteAt = (reader: ConfigReader): ClusterOptionsSpec['promoteAt'] =>
 
 const parseCopiedKind = (reader: ConfigReader, { text, place }: TextPart): CopiedKind | null => {
   const lowerCaseText = text.toLowerCase();
-  const singularName = KIND_SHORT_NAMES[lowerCaseText] ?? lowerCaseText.replace(/ies$/, 'y').replace(/([a-z])s$/, '$1');
+  const singularName =
+    getOwnValue(KIND_SHORT_NAMES, lowerCaseText) ?? lowerCaseText.replace(/ies$/, 'y').replace(/([a-z])s$/, '$1');
   const kind = COPIED_KINDS.find(
     (candidate) => candidate.toLowerCase() === singularName || candidate.toLowerCase() === lowerCaseText,
   );

@@ -1,6 +1,7 @@
 import { CROSS_NAMESPACE_GROUPS } from '../../kube/objects/cross-namespace.ts';
 import type { ProviderKind } from '../../model/provider-kind.ts';
 import type { RouteChoice } from '../../model/spec.ts';
+import { getOwnValue } from '../../util/shape.ts';
 import { ok, problem, type Result } from '../../util/units.ts';
 import { findObjectNameProblem } from '../text/names.ts';
 import type { ReportError } from '../text/reporter.ts';
@@ -54,7 +55,8 @@ const KIND_SHORT_NAMES: Readonly<Record<string, string>> = { ing: 'ingress', vs:
  * `virtualservice.networking.istio.io` or `virtualservice.v1.networking.istio.io`.
  */
 const findRouteKindsByName = (rawKind: string, { routeKinds }: AdapterCatalog): readonly RouteKind[] => {
-  const word = KIND_SHORT_NAMES[rawKind] ?? rawKind.replace(/^([a-z]+)\.v\d+(?:(?:alpha|beta)\d+)?\./, '$1.');
+  const word =
+    getOwnValue(KIND_SHORT_NAMES, rawKind) ?? rawKind.replace(/^([a-z]+)\.v\d+(?:(?:alpha|beta)\d+)?\./, '$1.');
   const aliasMatches = routeKinds.filter(({ aliases }) => aliases.includes(word));
   if (aliasMatches.length > 0) return aliasMatches;
   return routeKinds.filter(({ kind, plural, group }) =>

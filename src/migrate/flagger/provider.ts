@@ -1,4 +1,5 @@
 import { DEPLOYMENT } from '../../kube/objects/objects.ts';
+import { getOwnValue } from '../../util/shape.ts';
 import {
   getOwnProperty,
   getRootField,
@@ -85,7 +86,7 @@ export const detectFlaggerMeshProvider = (spec: SourceField, sources: readonly S
   const ownedObjects = sources.filter((source) => isSourceOwnedBy(source, spec.source));
   const kinds = ownedObjects.map(({ type }) => type.split('.')[0]?.toLowerCase());
   const inferredProvider = Object.keys(ROUTE_KINDS_BY_PROVIDER).find((provider) =>
-    kinds.includes(ROUTE_KINDS_BY_PROVIDER[provider]),
+    kinds.includes(getOwnValue(ROUTE_KINDS_BY_PROVIDER, provider)),
   );
   if (inferredProvider !== undefined) return inferredProvider;
   if (

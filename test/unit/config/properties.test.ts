@@ -47,6 +47,22 @@ const anyRawConfig: fc.Arbitrary<RawConfigText> = fc.record({
 });
 
 describe('arbitrary config text', () => {
+  test.each(['constructor', '__proto__'])('no input crashes on `%s`, which every JavaScript object has', (word) => {
+    const crashingInputs: string[] = [];
+    for (const { name } of INPUTS)
+      for (const value of [word, `${word}/web`]) {
+        const inputs = { ...VALID_INPUTS, [name]: value };
+        try {
+          const result = parseConfigToSpec({ inputs, unknownInputs: [], file: null }, TEST_ADAPTER_CATALOG);
+          if (/native code|object Object/.test(JSON.stringify(result))) crashingInputs.push(name);
+        } catch {
+          crashingInputs.push(name);
+        }
+      }
+
+    expect(crashingInputs).toEqual([]);
+  });
+
   test('any config either parses, or gives one-line errors whose positions are inside the file', () => {
     fc.assert(
       fc.property(anyRawConfig, (text) => {
