@@ -19,7 +19,9 @@ export const createConfigFinding = (rule: RuleId, at: Position, message: string)
 /** Returns a position without line or column, for a finding about a whole input or a missing input. */
 export const getInputPosition = (name: string): Position => ({ file: name, line: null, column: null, path: '' });
 
-export const downgradeToWarning = (error: Finding): Finding => ({ ...error, severity: 'warning' });
+/** Turns an error into a warning. A note stays a note. */
+export const downgradeToWarning = (finding: Finding): Finding =>
+  finding.severity === 'error' ? { ...finding, severity: 'warning' } : finding;
 
 // A line break or escape sequence in a message could start a new log line, which the GitHub runner may interpret as a
 // workflow command.

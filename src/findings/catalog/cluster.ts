@@ -1,5 +1,5 @@
 // The pre-flight rules for API access, RBAC permissions, route discovery, the dry run, pod templates and `checks`.
-import { defineErrorRule, defineWarningRule, type FindingDefinition } from './rule.ts';
+import { defineErrorRule, defineNoteRule, defineWarningRule, type FindingDefinition } from './rule.ts';
 
 export const CLUSTER_CATALOG = {
   'allow-unused': defineWarningRule(
@@ -186,11 +186,11 @@ export const CLUSTER_CATALOG = {
     'invalid-config',
     'The manifest has objects besides the Deployment, which were neither compared nor released. Use `apply` instead of `manifest` to release them too.',
   ),
-  'container-memory-unit': defineWarningRule(
+  'container-memory-unit': defineNoteRule(
     'invalid-config',
     'A memory request or limit is in bytes or millibytes, such as `400m`. Use `400Mi`.',
   ),
-  'probe-port-undeclared': defineWarningRule(
+  'probe-port-undeclared': defineNoteRule(
     'invalid-config',
     'A probe names a port that its container does not declare. Name the port in `ports`, or use its number.',
   ),

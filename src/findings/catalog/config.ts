@@ -1,7 +1,8 @@
-import { defineErrorRule, defineWarningRule, type FindingDefinition } from './rule.ts';
+import { defineErrorRule, defineNoteRule, defineWarningRule, type FindingDefinition } from './rule.ts';
 
 const defineConfigError = (summary: string): FindingDefinition => defineErrorRule('invalid-config', summary);
 const defineConfigWarning = (summary: string): FindingDefinition => defineWarningRule('invalid-config', summary);
+const defineConfigNote = (summary: string): FindingDefinition => defineNoteRule('invalid-config', summary);
 
 export const CONFIG_CATALOG = {
   // The following rules check the inputs and the config file.
@@ -48,10 +49,10 @@ export const CONFIG_CATALOG = {
   'environment-not-chosen': defineConfigWarning(
     'The config file has `environments`, but none applies. Set `environment`.',
   ),
-  'environment-name-unexpanded': defineConfigWarning(
+  'environment-name-unexpanded': defineConfigNote(
     '`environment` contains a variable that nothing expanded. Use a workflow expression.',
   ),
-  'page-folder-suspect': defineConfigWarning(
+  'page-folder-suspect': defineConfigNote(
     '`page` looks like a file, a boolean or an unexpanded variable. Give a folder, such as `site`.',
   ),
   'input-owned-by-controller': defineConfigError(
@@ -80,7 +81,7 @@ export const CONFIG_CATALOG = {
   'image-several-tags': defineConfigWarning(
     '`image` lists several tags of one image, and one is released. Give only the tag to release.',
   ),
-  'image-same-name': defineConfigWarning(
+  'image-same-name': defineConfigNote(
     'Images share a name but differ in repository and version. Write `container=image` to choose.',
   ),
   'rollback-ignores-version': defineConfigWarning(
@@ -98,17 +99,17 @@ export const CONFIG_CATALOG = {
   'manifest-env-placeholder': defineConfigWarning(
     'An environment variable holds an unexpanded placeholder. Render the manifest in an earlier step.',
   ),
-  'manifest-args-placeholder': defineConfigWarning(
+  'manifest-args-placeholder': defineConfigNote(
     "A container's arguments hold a shell variable, which Kubernetes does not expand. Write `$(NAME)`.",
   ),
-  'manifest-env-reference': defineConfigWarning(
+  'manifest-env-reference': defineConfigNote(
     '`$(NAME)` refers to a variable that is defined later or not at all. Define it first.',
   ),
   // The following rules check the inputs for steps and traffic routing.
   'invalid-steps': defineConfigError(
     '`weights`, `steps` or `strategy` is invalid. Use increasing percentages up to 100.',
   ),
-  'weights-look-like-ratios': defineConfigWarning(
+  'weights-look-like-ratios': defineConfigNote(
     'No weight is above 1, as if they were ratios. Write percentages: `10`, not `0.1`.',
   ),
   'interval-short': defineConfigWarning('A step is too short to collect many samples. Use `10s` or more.'),
@@ -220,7 +221,7 @@ export const CONFIG_CATALOG = {
   'query-regex-as-literal': defineConfigWarning(
     'A matcher uses `=` or `!=` with a regular expression. Use `=~` or `!~`.',
   ),
-  'query-offset-before-pods': defineConfigWarning(
+  'query-offset-before-pods': defineConfigNote(
     "`offset` reads a time before the canary's pods existed. Compare with stable by `max-increase`.",
   ),
   'quantile-without-le': defineConfigError(
@@ -238,7 +239,7 @@ export const CONFIG_CATALOG = {
   'vendor-query-placeholder': defineConfigWarning(
     "A placeholder is quoted or matched wrongly for the vendor's language. Follow the message's example.",
   ),
-  'vendor-query-suspect': defineConfigWarning(
+  'vendor-query-suspect': defineConfigNote(
     'A query for `store` is valid, but probably does not measure what is intended. The message gives the fix.',
   ),
   'endpoint-window-as-total': defineConfigError(

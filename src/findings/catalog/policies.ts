@@ -1,5 +1,5 @@
 // The pre-flight rules for policies and monitors that would treat the canary differently from stable.
-import { defineErrorRule, defineWarningRule, type FindingDefinition } from './rule.ts';
+import { defineErrorRule, defineNoteRule, defineWarningRule, type FindingDefinition } from './rule.ts';
 
 export const POLICIES_CATALOG = {
   'network-policy-mismatch': defineErrorRule(
@@ -70,7 +70,7 @@ export const POLICIES_CATALOG = {
     'policy-mismatch',
     'Linkerd does not route an opaque port. Remove the port from `opaque-ports`, or use `route: replicas`.',
   ),
-  'linkerd-override-middleware': defineWarningRule(
+  'linkerd-override-middleware': defineNoteRule(
     'policy-mismatch',
     "A Traefik Middleware writes stable's Service into `l5d-dst-override`, so the canary may get no requests. Split by the mesh's own route.",
   ),

@@ -58,7 +58,7 @@ export const ROUTES_CATALOG = {
     'route-unsupported',
     "The rule's weights cannot be split exactly. Use smaller weights, or make stable the only backend.",
   ),
-  'route-weights-scaled': defineWarningRule(
+  'route-weights-scaled': defineNoteRule(
     'route-unsupported',
     'The rule has other backends, so all of its weights are multiplied for the rollout and restored afterwards.',
   ),
@@ -214,7 +214,7 @@ export const ROUTES_CATALOG = {
     'route-unsupported',
     'With splits, `location-snippets` see a different path. Avoid `$uri`, `rewrite` and `location` in them.',
   ),
-  'f5-trailing-slash': defineWarningRule(
+  'f5-trailing-slash': defineNoteRule(
     'route-unsupported',
     'With splits, NGINX does not redirect `/path` to `/path/`. Add a route for the redirect.',
   ),
@@ -366,7 +366,7 @@ export const ROUTES_CATALOG = {
     'route-unsupported',
     "The canary's route could outrank another route with the same path. Add a `Weight()` predicate to the other route.",
   ),
-  'smi-root-is-backend': defineWarningRule(
+  'smi-root-is-backend': defineNoteRule(
     'route-unsupported',
     "The TrafficSplit's root Service is also a backend, which some meshes do not support. Give the split its own root Service.",
   ),

@@ -37,11 +37,11 @@ export const WORKLOAD_CATALOG = {
     'unsafe-strategy',
     '`minReadySeconds` is at least `ready-timeout`, so no pod can be available in time. Raise `ready-timeout`.',
   ),
-  'min-ready-near-timeout': defineWarningRule(
+  'min-ready-near-timeout': defineNoteRule(
     'unsafe-strategy',
     '`minReadySeconds` takes more than half of `ready-timeout`. Raise `ready-timeout`.',
   ),
-  'progress-deadline-short': defineWarningRule(
+  'progress-deadline-short': defineNoteRule(
     'unsafe-strategy',
     '`progressDeadlineSeconds` ends the wait for pods before `ready-timeout` does. Raise it.',
   ),
@@ -246,7 +246,7 @@ export const WORKLOAD_CATALOG = {
     'policy-mismatch',
     'Node capacity was not checked. Grant `list` on nodes and pods in a ClusterRole.',
   ),
-  'sidecar-injected': defineWarningRule(
+  'sidecar-injected': defineNoteRule(
     'policy-mismatch',
     "A sidecar is injected into the canary's pods and counts towards their readiness. Only `plan` reports it.",
   ),
@@ -258,7 +258,7 @@ export const WORKLOAD_CATALOG = {
     'policy-mismatch',
     "The canary would get a sidecar that stable's pods lack. Restart stable if its pods predate the injector.",
   ),
-  'admission-changes-canary': defineWarningRule(
+  'admission-changes-canary': defineNoteRule(
     'policy-mismatch',
     "A mutating webhook changes only the canary's pods. The analysis measures the changed pods.",
   ),
@@ -391,11 +391,11 @@ export const WORKLOAD_CATALOG = {
     'owned-by-controller',
     "The next `helm upgrade` undoes the promotion. Update the chart's values after it.",
   ),
-  'flux-v1-managed': defineWarningRule(
+  'flux-v1-managed': defineNoteRule(
     'owned-by-controller',
     'If Flux 1 still runs, it undoes the promotion. Use `until: promotion`, or remove its annotation.',
   ),
-  'keel-policy': defineWarningRule(
+  'keel-policy': defineNoteRule(
     'owned-by-controller',
     'Keel may update stable without a canary. Remove `keel.sh/policy`.',
   ),

@@ -1,4 +1,4 @@
-scenario: a Deployment that the Helm operator of Flux 1 made goes by pods, with a warning of Flux
+scenario: a Deployment that the Helm operator of Flux 1 made goes by pods, with a note on Flux
 source: https://github.com/fluxcd/flagger/issues/290
 base: [deployment, service-numeric-target, auto-metrics]
 with:

@@ -65,7 +65,7 @@ describe('valid input that looks like a mistake', () => {
     expectAccepted(parseInputs({ match: 'header accept=v2' }), '"name":"accept"', 'header-sent-by-clients');
   });
 
-  test.each(['site.html', 'site-$A'])('accepts the suspicious folder name in `page: %s`, with one warning', (page) => {
+  test.each(['site.html', 'site-$A'])('accepts the suspicious folder name in `page: %s`, with one note', (page) => {
     expectAccepted(
       parseInputs({ command: 'status', page, 'cluster-name': 'eu' }),
       `"folder":"${page}"`,

@@ -17,7 +17,6 @@ describe('a valid query', () => {
   test.each([
     ['query-unexpanded-variable', 'max(queue{pod=~"{{pods}}", topic="$share"})', { max: 10 }],
     ['query-regex-as-literal', 'max(queue{pod=~"{{pods}}", status="5.."})', { max: 10 }],
-    ['query-offset-before-pods', 'sum(r{pod=~"{{pods}}"} offset 1h)', { max: 10 }],
     ['query-version-suffix', 'max(lag{service="{{service}}-primary"})', { max: 10 }],
     ['threshold-unreachable', 'max(wait_seconds{pod=~"{{pods}}"})', { max: 250, unit: 'ms' }],
     ['threshold-unreachable', 'sum(r{pod=~"{{pods}}", code="200"}) / sum(r{pod=~"{{pods}}"})', { max: 0.1 }],
@@ -26,6 +25,14 @@ describe('a valid query', () => {
 
     expect(metric).toMatchObject({ query, ...thresholds });
     expect(warnings).toMatchObject([{ rule, severity: 'warning' }]);
+  });
+
+  test('accepts a query with a long `offset`, with a note', () => {
+    const query = 'sum(r{pod=~"{{pods}}"} offset 1h)';
+    const { metric, warnings } = parseQueryMetric(query, { max: 10 });
+
+    expect(metric).toMatchObject({ query, max: 10 });
+    expect(warnings).toMatchObject([{ rule: 'query-offset-before-pods', severity: 'note' }]);
   });
 });
 

@@ -187,14 +187,14 @@ describe('other settings that F5 NGINX treats differently for splits than for an
     );
   });
 
-  test('warns about a path with a trailing slash unless a route redirects the path without it', () => {
+  test('reports a path with a trailing slash unless a route redirects the path without it', () => {
     const redirectRoute = { path: '= /pay', action: { redirect: { url: `\${scheme}://\${host}/pay/`, code: 301 } } };
-    const [warning, ...others] = runCheck([{ path: '/pay/', action: buildPassAction('main') }]);
+    const [note, ...others] = runCheck([{ path: '/pay/', action: buildPassAction('main') }]);
 
     expect(others).toEqual([]);
-    expect(warning).toMatchObject({
+    expect(note).toMatchObject({
       rule: 'f5-trailing-slash',
-      severity: 'warning',
+      severity: 'note',
       advice: expect.stringContaining(redirectRoute.action.redirect.url),
     });
     expect(runCheck([redirectRoute, { path: '/pay/', action: buildPassAction('main') }])).toEqual([]);

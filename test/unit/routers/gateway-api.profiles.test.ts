@@ -194,7 +194,7 @@ describe('limits of individual Gateway API implementations', () => {
     ]);
     expect(
       runCheck(buildSnapshot('networking.gke.io/gateway', buildSharedRule(1, 1))).map(({ severity }) => severity),
-    ).toEqual(['warning']);
+    ).toEqual(['note']);
   });
 
   test('rejects a rule that already has five backends on AWS, but not on Traefik', () => {

@@ -230,7 +230,7 @@ describe('Gateway API route detection and findings', () => {
     ).toEqual([toCacheKey(checkoutRouteRef), toCacheKey(grpc)]);
   });
 
-  test('warns about sessionPersistence and rescaled weights on a route in another namespace', () => {
+  test('reports sessionPersistence and rescaled weights on a route in another namespace', () => {
     const edgeRef = { ...checkoutRouteRef, namespace: 'edge' };
     const object = buildGatewayRoute(edgeRef, [
       { sessionPersistence: {}, backendRefs: [{ name: 'checkout', namespace: 'shop' }, { name: 'b' }] },
@@ -246,7 +246,7 @@ describe('Gateway API route detection and findings', () => {
       expect.stringMatching(
         /warning route-version-affinity .*HTTPRoute edge\/checkout.*spec\.rules\[0\].*sessionPersistence.*0/,
       ),
-      expect.stringMatching(/warning route-weights-scaled .*HTTPRoute edge\/checkout.*spec\.rules\[0\].*1000/),
+      expect.stringMatching(/note route-weights-scaled .*HTTPRoute edge\/checkout.*spec\.rules\[0\].*1000/),
     ]);
   });
 

@@ -31,7 +31,7 @@ test('warns that SMI is archived, and suggests an HTTPRoute', () => {
   expect(finding?.advice).toMatch(/HTTPRoute/);
 });
 
-test('warns about a TrafficSplit whose root Service is stable itself', () => {
+test('reports a TrafficSplit whose root Service is stable itself', () => {
   expect(runCheck({ service: 'checkout' }).map(formatRouteFindingLine).join('\n')).toMatch(
     /smi-root-is-backend .*Service checkout/,
   );

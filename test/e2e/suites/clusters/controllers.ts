@@ -64,7 +64,7 @@ const runKeelPolicyCase = (context: ClusterCaseContext): Promise<ClusterCaseOutc
     objects: [{ ...stable, metadata }, ...buildCheckoutServiceAndRoute(context.namespace)],
     version: '2.0',
     expect: 'promoted',
-    does: 'warns that Keel may update stable without steps',
+    does: 'notes that Keel may update stable without steps',
     text: ['keel.sh/policy: minor', 'Keel may deploy an image to stable'],
   });
 };

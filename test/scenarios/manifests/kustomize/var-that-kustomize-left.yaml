@@ -1,4 +1,4 @@
-scenario: a var that kustomize has left in the environment is warned of
+scenario: a var that kustomize has left in the environment gets a note
 source: https://github.com/kubernetes-sigs/kustomize/issues/1250
 base: [deployment, service, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a limit of memory with the m of processors, with which no container starts, is warned of
+scenario: a limit of memory with the m of processors, with which no container starts, gets a note
 source: https://github.com/RHEnVision/provisioning-backend/pull/580
 base: [deployment, service, httproute, auto-metrics]
 with:

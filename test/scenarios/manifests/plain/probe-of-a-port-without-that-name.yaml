@@ -1,4 +1,4 @@
-scenario: a probe that names a port which the container does not declare is warned of
+scenario: a probe that names a port which the container does not declare gets a note
 source: https://github.com/PrivateBin/docker-nginx-fpm-alpine/pull/56
 base: [deployment, service-numeric-target, httproute, auto-metrics]
 with:

@@ -1,4 +1,4 @@
-scenario: a placeholder in an argument, which no shell will fill in, is warned of as one in the environment is
+scenario: a placeholder in an argument, which no shell will fill in, gets a note
 source: https://github.com/kubernetes/kubernetes/issues/52787
 base: [deployment, service, httproute, auto-metrics]
 with:

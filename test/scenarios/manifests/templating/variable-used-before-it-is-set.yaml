@@ -1,4 +1,4 @@
-scenario: a variable that uses one further down the list, which Kubernetes leaves unfilled, is warned of
+scenario: a variable that uses one further down the list, which Kubernetes leaves unfilled, gets a note
 source: https://github.com/kubernetes/kubernetes/issues/90466
 base: [deployment, service, httproute, auto-metrics]
 with:

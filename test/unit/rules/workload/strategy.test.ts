@@ -74,7 +74,7 @@ describe('the time that pods have to become available', () => {
     expect(finding?.allow).toBeUndefined();
   });
 
-  test('warns about a minReadySeconds of more than half of `ready-timeout`', () => {
+  test('reports a minReadySeconds of more than half of `ready-timeout`', () => {
     expect(runStrategyCheck(buildDeploymentWithSpec({ minReadySeconds: 40 }))[0]).toMatchObject(
       buildRuleMatcher('min-ready-near-timeout', '20s'),
     );
