@@ -3,6 +3,7 @@
  * https://github.com/PagerDuty/developer-docs
  */
 
+import { getInputDefinition } from '../config/inputs/inputs.ts';
 import {
   formatDeploymentPath,
   isFinalOrHaltedEvent,
@@ -13,6 +14,7 @@ import type { NotificationTarget } from '../ports/notification-target.ts';
 import { truncateWithEllipsis } from '../report/escape.ts';
 
 const MAX_SUMMARY_LENGTH = 1_024;
+const DEFAULT_EVENTS_URL = getInputDefinition('pagerduty-url').defaultValue;
 
 const buildPagerDutyChangeEvent = (facts: ReleaseFacts, event: ReleaseEvent): object => {
   const { id, fromImages, toImages, repository, commit, environment, reason, runUrl } = facts;
@@ -32,7 +34,7 @@ export const pagerDutyTarget: NotificationTarget = {
   name: 'pagerduty',
   title: 'PagerDuty',
   advice: 'Check that `pagerduty-key` is the integration key of a service, and that `pagerduty-url` matches its region',
-  open: ({ values: { 'pagerduty-key': key, 'pagerduty-url': address = 'https://events.pagerduty.com' } }) => {
+  open: ({ values: { 'pagerduty-key': key, 'pagerduty-url': address = DEFAULT_EVENTS_URL } }) => {
     if (key === undefined) return null;
     // PagerDuty's integration page shows the URL for alerts next to the URL for change events, so either is accepted.
     const url = `${address.replace(/(?:\/v2(?:\/change)?\/enqueue)?\/*$/, '')}/v2/change/enqueue`;
