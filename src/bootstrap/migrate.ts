@@ -107,7 +107,10 @@ export const runMigrateCommand = async (run: Invocation): Promise<Result<Migrati
   // The config file is ignored, because it belongs to an already migrated release, and its `deployment` would filter
   // out all others.
   const config = parseConfigToSpec({ inputs: values, unknownInputs: unknown, file: null }, ADAPTER_CATALOG);
-  for (const warning of config.warnings) run.log.warning(formatFindingWithPosition(warning));
+  for (const finding of config.warnings) {
+    if (finding.severity === 'note') run.log.headline(formatFindingWithPosition(finding));
+    else run.log.warning(formatFindingWithPosition(finding));
+  }
   if (config.kind !== 'control') return problem(buildInvalidConfigRejection(listConfigErrors(config)));
   const { namespace, deployment } = config.control;
   const paths = splitOnCommasAndLines(createInputTree('from', values['from']?.trim() || '.')).map(({ text }) => text);

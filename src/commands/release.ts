@@ -1,5 +1,5 @@
 import { withoutAllowedWarnings } from '../findings/allow.ts';
-import { type Finding, formatWarningText } from '../findings/finding.ts';
+import { type Finding, formatNoteLine, formatWarningText } from '../findings/finding.ts';
 import { toSavedFindings } from '../findings/saved.ts';
 import type { LastRelease } from '../kube/objects/last-release.ts';
 import { listRequestedImages } from '../kube/objects/manifest.ts';
@@ -278,8 +278,8 @@ const startAndReconcileRollout = async (
   const findings = withoutAllowedWarnings(allFindings, input.spec.surroundings.allow);
   const nonErrorFindings = findings.filter(({ severity }) => severity !== 'error');
   const warnings = nonErrorFindings.filter(({ severity }) => severity === 'warning').map(formatWarningText);
-  for (const { severity, message } of nonErrorFindings)
-    if (severity === 'note') input.log({ at: now, group: 'Prepare', level: 'info', text: message });
+  const notes = nonErrorFindings.filter(({ severity }) => severity === 'note').map(formatNoteLine);
+  for (const text of notes) input.log({ at: now, group: 'Prepare', level: 'info', text });
   for (const text of warnings) input.log({ at: now, group: 'Prepare', level: 'warning', text });
   const context = createReconcileContext(input, input.store, preflightResult.plan, preflightResult.router, token);
   return runRolloutToEnd(input, context, { ...initialRollout, warnings, findings: toSavedFindings(nonErrorFindings) });

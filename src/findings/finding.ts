@@ -96,3 +96,9 @@ export const formatWarningText = (warning: Finding): string => {
   const { text, toPaste } = splitAdvice(warning.advice ?? '');
   return `${formatFindingLine(warning, text)}${toPaste === '' ? '' : `\n${toPaste}`}`;
 };
+
+/** Formats a note as one line of the log. Advice that includes a snippet to paste is left to the plan's report. */
+export const formatNoteLine = (note: Finding): string => {
+  const { text, toPaste } = splitAdvice(note.advice ?? '');
+  return text === '' || toPaste !== '' ? note.message : formatFindingLine(note, text);
+};
