@@ -76,7 +76,11 @@ const runSuite = async (
     await suite.run(context);
   } catch (error) {
     const cause = error instanceof Error && error.cause ? ` (${error.cause})` : '';
-    claims.claim('it runs to its end', false, `${error instanceof Error ? error.stack : error}${cause}`);
+    claims.claim(
+      'the suite finishes without an exception',
+      false,
+      `${error instanceof Error ? error.stack : error}${cause}`,
+    );
   }
   recorder.took(suite.name, (Date.now() - startedAt) / 1000);
   for (const namespace of context.opened) await deleteCostlyObjects(context, namespace);
@@ -104,8 +108,11 @@ const runSuitesOnStack = async ({ suites, full, seed, only }: Options): Promise<
       exitedProcesses.join(', ') || stack.processes.memory(),
     );
   const { user, system } = process.cpuUsage();
-  const times = { ...stack.processes.processorTime(), 'users and claims': Math.round((user + system) / 1e6) };
-  recorder.of('stack').note('processor time, s', times);
+  const times = {
+    ...stack.processes.processorTime(),
+    'load generator and assertions': Math.round((user + system) / 1e6),
+  };
+  recorder.of('stack').note('CPU seconds', times);
   const keepLogs = recorder.failed() > 0;
   await stack.stop({ keepLogs });
   github.stop();

@@ -35,7 +35,7 @@ const createTokenWithRules = async (client: ApiClient, rules: readonly GrantedRb
     spec: {},
   });
   const token = getBodyField(tokenResponse.body, 'status', 'token');
-  if (typeof token !== 'string') throw new Error(`no token was issued: ${tokenResponse.text}`);
+  if (typeof token !== 'string') throw new Error(`the API server issued no token: ${tokenResponse.text}`);
   return token;
 };
 

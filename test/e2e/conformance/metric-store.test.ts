@@ -21,7 +21,8 @@ describe('a real metrics provider', () => {
     };
     const deadline = Date.now() + SCRAPE_TIMEOUT_MS;
     while ((await countScrapes(metrics)) < MIN_SCRAPES) {
-      if (Date.now() > deadline) throw new Error(`the store did not find users in ${metrics.namespace}`);
+      if (Date.now() > deadline)
+        throw new Error(`Prometheus has no request metrics for namespace ${metrics.namespace}`);
       await sleep(200);
     }
     return metrics;

@@ -63,7 +63,7 @@ const listOutcomeMismatches = (faultCase: FaultCase, { ended, injected }: TrialR
     ...(ended.status === status ? [] : [`${ended.status}, not ${status}`]),
     ...(reasonCodes.includes(ended.reasonCode) ? [] : [`${ended.reasonCode}, not ${reasonCodes.join(' or ')}`]),
     ...(ended.finalWeight === finalWeight ? [] : [`final weight ${ended.finalWeight}, not ${finalWeight}`]),
-    ...(didFaultsHit ? [] : ['the fault met no request']),
+    ...(didFaultsHit ? [] : ['the fault hit no request']),
   ];
 };
 

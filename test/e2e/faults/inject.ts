@@ -88,4 +88,4 @@ export const createFaultInjector = (
 };
 
 export const describeInjection = ({ side, fault, moment, afterMs, forMs }: FaultInjection): string =>
-  `${side} ${fault.name} from ${moment}${afterMs === 0 ? '' : ` + ${afterMs} ms`}, ${forMs === null ? 'to the end' : `${forMs} ms`}`;
+  `${side} ${fault.name} from ${moment}${afterMs === 0 ? '' : ` + ${afterMs} ms`}, ${forMs === null ? 'until the run ends' : `${forMs} ms`}`;

@@ -89,7 +89,7 @@ const listLeftovers = ({ cluster }: Sandbox): readonly string[] =>
 const listLeftoversAfterGc = async (sandbox: Sandbox): Promise<readonly string[]> => {
   const nonGcLeftovers = listLeftovers(sandbox).filter((text) => !/(^| on )(Pod|ReplicaSet) /.test(text));
   if (nonGcLeftovers.length > 0) return nonGcLeftovers;
-  await sandbox.until('the collector', () => listLeftovers(sandbox).length === 0).catch(() => {});
+  await sandbox.until('garbage collection', () => listLeftovers(sandbox).length === 0).catch(() => {});
   return listLeftovers(sandbox);
 };
 

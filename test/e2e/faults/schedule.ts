@@ -61,5 +61,5 @@ export const describeFaultSchedule = ({ tag, injections, interruption, gitHubIsD
     tag,
     ...injections.map(describeInjection),
     ...(interruption === null ? [] : [`${interruption.kind} at ${interruption.moment} + ${interruption.afterMs} ms`]),
-    ...(gitHubIsDead ? ['GitHub dead'] : []),
+    ...(gitHubIsDead ? ['GitHub is down'] : []),
   ].join('; ');

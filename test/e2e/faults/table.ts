@@ -16,7 +16,7 @@ const formatSeconds = (ms: number): string => `${(ms / 1000).toFixed(0)} s`;
 export const formatFaultTableCell = ({ ended, rescue, lost, safeAfterMs }: TrialResult): string => {
   const outcome = ended.status === 'promoted' ? 'promoted' : `${ended.status || 'killed'} (${ended.reasonCode})`;
   const next = rescue === null ? '' : `, next run ${rescue.status}`;
-  const safe = safeAfterMs === null ? '' : `, safe after ${formatSeconds(safeAfterMs)}`;
+  const safe = safeAfterMs === null ? '' : `, weight 0 after ${formatSeconds(safeAfterMs)}`;
   return `${outcome}${next}, ${lost} lost, ${formatSeconds(ended.endedAt - ended.startedAt)}${safe}`;
 };
 

@@ -176,10 +176,10 @@ const listOutcomeProblems = ({ trial, ended, rescue }: TrialResult): readonly st
     // A cancelled run may be killed right after its cleanup, before it can write its status.
     ...(SAFE_STATUSES.includes(ended.status) || (ended.status === '' && trial.interruption !== null)
       ? []
-      : [`it ended as "${ended.status}"`]),
+      : [`the run ended as "${ended.status}"`]),
     ...(rescue === null || rescue.status === 'promoted' ? [] : [`the next run ended as "${rescue.status}"`]),
     ...(isBadTag(trial.tag) && ended.status === 'promoted' ? ['a bad version was promoted'] : []),
-    ...(!isBadTag(trial.tag) && last.reasonCode === 'metric-failed' ? ['a good version was blamed'] : []),
+    ...(!isBadTag(trial.tag) && last.reasonCode === 'metric-failed' ? ['a good version failed canary analysis'] : []),
   ];
 };
 
@@ -191,7 +191,7 @@ const listClusterStateProblems = (
   if (rescue !== null) expected = world.imageOf(getNextGoodTag(trial));
   else if (ended.status === 'promoted') expected = world.imageOf(trial.tag);
   return [
-    ...(weight === 0 ? [] : [`the canary has ${weight * 100} %`]),
+    ...(weight === 0 ? [] : [`the canary still has weight ${weight * 100}%`]),
     ...(after.image === expected ? [] : [`stable runs ${after.image}, not ${expected}`]),
     ...(after.ready ? [] : ['stable is not ready']),
   ];
@@ -199,12 +199,12 @@ const listClusterStateProblems = (
 
 /** Checks the invariants that must hold after any rollout, under any faults outside the path of user requests. */
 export const listTrialProblems = (world: FaultEnvironment, result: TrialResult): readonly string[] => [
-  ...(result.isTooLong ? [`it did not end within ${RUN_TIMEOUT_MS / 1000} s`] : []),
+  ...(result.isTooLong ? [`the run did not end within ${RUN_TIMEOUT_MS / 1000} s`] : []),
   ...listOutcomeProblems(result),
   ...listClusterStateProblems(world, result),
   ...(result.remains.length === 0 ? [] : [`left behind: ${result.remains.join(', ')}`]),
   ...(result.lost === 0 ? [] : [`lost ${result.lostText}`]),
-  ...(result.sent > 0 ? [] : ['no user was there']),
+  ...(result.sent > 0 ? [] : ['no user request was sent']),
 ];
 
 const getLogTail = ({ log }: FaultRunOutcome): string =>

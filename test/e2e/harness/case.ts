@@ -130,7 +130,7 @@ export const expectNoLostRequestsSince = (
   const sent = traffic.answers.filter(({ sentAt }) => sentAt >= from).length;
   context.claims.figure({ kind: 'requests', sent, lost: lostRequests.length });
   const measured = `${lostRequests.length} of ${sent} ${lostRequests.length > 0 ? JSON.stringify(lostRequests.slice(0, 3)) : ''}`;
-  context.claims.claim('nothing is lost in the good release', lostRequests.length === 0 && sent > 0, measured);
+  context.claims.claim('no request is lost during the good release', lostRequests.length === 0 && sent > 0, measured);
 };
 
 /** The time for which Traefik may keep the old routing after it has accepted a change. */
@@ -149,10 +149,10 @@ export const expectTrafficSplits = (
     const share = measureVersionShare(answers, version, (span?.from ?? 0) + ROUTE_SETTLE_MS, span?.to ?? 0);
     const measured = span
       ? `${formatSharePercent(share.share)} of ${share.requests} requests`
-      : `never held; the route had ${held.map((heldWeight) => formatSharePercent(heldWeight.weight)).join(', ')}`;
+      : `the route never had this weight; it had ${held.map((heldWeight) => formatSharePercent(heldWeight.weight)).join(', ')}`;
     context.claims.figure({ kind: 'share-error', value: Math.abs(share.share - weight) });
     context.claims.claim(
-      `${formatSharePercent(weight)} asked is what users get`,
+      `the canary's share of requests matches its ${formatSharePercent(weight)} weight`,
       isShareWithinTolerance(share, weight),
       measured,
     );
@@ -175,7 +175,7 @@ export const expectStablePromoted = async (
   );
   const holds = isDeepStrictEqual(current.spec, expected);
   const measured = holds ? `only the image differs: ${image}` : { expected, is: current.spec };
-  context.claims.claim('stable runs the new image and is else what it was', holds, measured);
+  context.claims.claim("stable's spec is unchanged except for the new image", holds, measured);
 };
 
 /** Asserts that the named objects are unchanged, and that the release left nothing behind. */

@@ -154,7 +154,7 @@ const buildUnreachedResult = (site: CrashSite, method: RecoveryMethod, run: Acti
   safeMs: Number.NaN,
   cleanMs: Number.NaN,
   said: `${run.outputs['status']}`,
-  trouble: `the point was not reached: ${formatLogTail(run)}`,
+  trouble: `the crash point was not reached: ${formatLogTail(run)}`,
 });
 
 export interface CrashCaseOptions {

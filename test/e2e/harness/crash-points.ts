@@ -49,7 +49,7 @@ const buildCrashSite = (scenario: string, write: ProxiedWrite, when: CrashPoint[
   const isAt = isStateWrite(write)
     ? (candidate: ProxiedWrite): boolean => isStateWrite(candidate) && candidate.stage === write.stage
     : isSameWriteAs(write);
-  const description = when === 'later' ? 'in the quiet' : `${write.request} (${when})`;
+  const description = when === 'later' ? 'while waiting' : `${write.request} (${when})`;
   const name = `${scenario} · ${write.stage}: ${description}`;
   return { name, scenario, isPastReturn: isPastPointOfNoReturn(write), crash: { isAt, when } };
 };

@@ -110,7 +110,7 @@ export const recoveryByWatchdog: RecoveryMethod = {
       const isTrafficOnStable = (): boolean => weights.held().at(-1)?.weight === 0;
       while (!isTrafficOnStable() && Date.now() - killedAt < WATCHDOG_TIMEOUT_MS) await sleep(100);
       const wasTrafficRestored = isTrafficOnStable();
-      const log = pod()?.log().split('\n').slice(-5).join(' ⏎ ') ?? 'its pod never ran';
+      const log = pod()?.log().split('\n').slice(-5).join(' ⏎ ') ?? "the watchdog's pod never ran";
       const sweepResult = toRecoveryResult(await runActionWithInputs(context, buildSweepInputs(crashed)), ['accepted']);
       return wasTrafficRestored ? sweepResult : { ...sweepResult, trouble: `the watchdog did nothing: ${log}` };
     };

@@ -75,7 +75,7 @@ export const startMutatingWebhook = async (
   const probeNamespace = getProbeNamespace(mutation.namespace);
   await kube.create(apiPaths.namespaces(), buildNamespaceObject(probeNamespace));
   await kube.create(path, buildWebhookConfiguration(mutation, port, stack.certificate));
-  await kube.until('the webhook to answer', () => isProbePodMutated(context, probeNamespace, mutation));
+  await kube.until('the webhook to mutate pods', () => isProbePodMutated(context, probeNamespace, mutation));
   return async () => {
     await kube.call('DELETE', `${path}/${mutation.namespace}`);
     await kube.call('DELETE', `${apiPaths.namespaces()}/${probeNamespace}`);

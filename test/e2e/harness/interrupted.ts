@@ -39,7 +39,7 @@ export const waitWhileActionRuns = async (
   check: () => Promise<boolean>,
 ): Promise<void> => {
   const rejectOnExit = action.done.then((run) =>
-    Promise.reject(new Error(`it ended before ${description}: ${formatLogTail(run)}`)),
+    Promise.reject(new Error(`the action exited while the test waited for ${description}: ${formatLogTail(run)}`)),
   );
   rejectOnExit.catch(() => {}); // Once the check has passed, the action is expected to exit.
   await Promise.race([rejectOnExit, context.kube.until(description, check)]);
@@ -53,7 +53,7 @@ export const waitForFirstStepTraffic = async (
   action: RunningAction,
   { opened, weights }: PreparedRelease,
 ): Promise<void> =>
-  waitWhileActionRuns(context, action, 'the first step', async () => {
+  waitWhileActionRuns(context, action, 'traffic in the first step', async () => {
     const { weight, from } = weights.held().at(-1) ?? { weight: 0, from: 0 };
     const lastCanaryRequestAt = opened.traffic.answers.findLast(({ version }) => version === NEW_VERSION)?.sentAt ?? 0;
     return weight > 0 && Date.now() - from > 4000 && Date.now() - lastCanaryRequestAt < 1000;
@@ -63,6 +63,6 @@ export const waitForFirstStepTraffic = async (
 export const runPostStep = async (context: SuiteContext, inputs: ActionInputs, main: ActionRun): Promise<ActionRun> => {
   const run = await startAction(inputs, context.github.url, main.state).done;
   const hasSavedState = Object.keys(main.state).length > 0;
-  context.claims.claim('main left its post step what it needs', hasSavedState, Object.keys(main.state));
+  context.claims.claim('the main step saved state for the post step', hasSavedState, Object.keys(main.state));
   return run;
 };

@@ -121,7 +121,7 @@ export const createE2eKubeClient = (certificate: string, token: string): E2eKube
     until: async (description, check, timeoutMs = 60_000) => {
       const deadline = Date.now() + timeoutMs;
       while (!(await check())) {
-        if (Date.now() > deadline) throw new Error(`${description} did not happen within ${timeoutMs / 1000} s`);
+        if (Date.now() > deadline) throw new Error(`timed out after ${timeoutMs / 1000} s waiting for ${description}`);
         await sleep(100);
       }
     },

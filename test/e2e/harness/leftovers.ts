@@ -80,7 +80,7 @@ export const listSnapshotDifferences = (before: NamespaceSnapshot, after: Namesp
   const leftoverKeys = [...after].flatMap(([name, object]) =>
     listRolloutMetadataKeys(object).map((key) => `${key} on ${name}`),
   );
-  return [...added, ...gone.map((name) => `lost ${name}`), ...leftoverKeys];
+  return [...added, ...gone.map((name) => `missing ${name}`), ...leftoverKeys];
 };
 
 /** Asserts that the rollout left nothing behind. Only garbage-collected objects get time (20 s) to disappear. */
@@ -106,7 +106,7 @@ export const expectNoLeftoverObjects = async (
   }
   const leftovers = [...new Set([...immediateLeftovers, ...finalDifferences])];
   claims.claim(
-    `${description}: nothing is left behind`,
+    `${description}: no leftover objects, labels or annotations`,
     leftovers.length === 0,
     leftovers.length === 0 ? 'nothing' : leftovers,
   );
@@ -127,7 +127,7 @@ export const expectObjectUnchanged = async (
     field === 'spec' ? object?.spec : (getValueAtPath(object, 'metadata', field) ?? {});
   const changed = fields.filter((field) => !isDeepStrictEqual(getField(original, field), getField(current, field)));
   claims.claim(
-    `${name} is what it was`,
+    `${name} is unchanged`,
     changed.length === 0,
     changed.length === 0
       ? 'deep-equal spec, labels and annotations'

@@ -89,9 +89,10 @@ const waitForObjectsReady = async ({ kube }: SuiteContext, objects: readonly Kub
     const { metadata } = object;
     const kind = getQualifiedKindName(object);
     const path = `${getCollectionPath(kind, metadata.namespace ?? '')}/${metadata.name}`;
-    if (kind === 'Deployment') await kube.until(`${path} ready`, async () => isDeploymentReady(await kube.get(path)));
+    if (kind === 'Deployment')
+      await kube.until(`${path} to be ready`, async () => isDeploymentReady(await kube.get(path)));
     if (KINDS_WITH_ACCEPTED_STATUS.includes(kind))
-      await kube.until(`${path} accepted`, async () => isRouteAccepted(await kube.get(path)));
+      await kube.until(`${path} to be accepted`, async () => isRouteAccepted(await kube.get(path)));
   }
 };
 
@@ -180,5 +181,5 @@ export const waitForPrometheusSamples = async (
     if (Number(getStringAtPath(response, 'data', 'result', 0, 'value', 1)) >= MIN_SAMPLES) return;
     await sleep(200);
   }
-  throw new Error(`${metric} of ${shop.namespace} does not show in Prometheus`);
+  throw new Error(`Prometheus has no ${metric} for namespace ${shop.namespace}`);
 };

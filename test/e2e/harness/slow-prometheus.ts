@@ -24,7 +24,10 @@ export const startSlowPrometheus = async ({ processes, folders }: Stack): Promis
     `--web.listen-address=127.0.0.1:${SLOW_PROMETHEUS_PORT}`,
     '--log.level=warn',
   ]);
-  await processes.until('the slow store ready', async () => (await fetch(`${SLOW_PROMETHEUS_URL}/-/ready`)).ok);
+  await processes.until(
+    'the slow Prometheus to be ready',
+    async () => (await fetch(`${SLOW_PROMETHEUS_URL}/-/ready`)).ok,
+  );
 };
 
 /** Waits for four scrapes of each pod, so that stable has the history that a real release would find. */
@@ -38,5 +41,5 @@ export const waitForSlowPrometheusSamples = async (
     if (Number(getStringAtPath(response, 'data', 'result', 0, 'value', 1)) >= 4) return;
     await sleep(1000);
   }
-  context.claims.claim('the slow store reads the pods', false, namespace);
+  context.claims.claim('the slow Prometheus scrapes the pods', false, namespace);
 };

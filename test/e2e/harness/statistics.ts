@@ -9,4 +9,4 @@ export const computeSampleMedian = (values: readonly number[]): number => {
 
 /** Summarises measurements, for example as `median 61 ms, 40 to 90 ms, 20 times`. */
 export const formatMedianAndRange = (values: readonly number[], unit: string): string =>
-  `median ${computeSampleMedian(values)} ${unit}, ${Math.min(...values)} to ${Math.max(...values)} ${unit}, ${values.length} times`;
+  `median ${computeSampleMedian(values)} ${unit}, ${Math.min(...values)} to ${Math.max(...values)} ${unit}, ${values.length} samples`;

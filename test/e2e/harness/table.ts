@@ -3,7 +3,7 @@ import { computeSampleMedian } from './statistics.ts';
 
 type MeasurementOfKind<Kind extends Measurement['kind']> = Extract<Measurement, { readonly kind: Kind }>;
 
-const HEADER = ['suite', 'claims', 'seconds', 'requests', 'lost', 'share off by', 'medians'] as const;
+const HEADER = ['suite', 'assertions', 'seconds', 'requests', 'lost', 'share error', 'medians'] as const;
 
 const formatMedianLatencies = (figures: readonly MeasurementOfKind<'latency'>[]): string => {
   const names = [...new Set(figures.map(({ what }) => what))];

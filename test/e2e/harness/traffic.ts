@@ -53,7 +53,7 @@ export const waitUntilAppResponds = async (sender: RequestSender): Promise<void>
       () => 0,
     );
     consecutiveSuccesses = code === 200 ? consecutiveSuccesses + 1 : 0;
-    if (Date.now() > deadline) throw new Error('the shop does not answer its users');
+    if (Date.now() > deadline) throw new Error('the example app does not respond to requests');
     await sleep(code === 200 ? 5 : 100);
   }
 };
@@ -93,7 +93,7 @@ const formatFailedRequests = ({ failures }: LoadReport): string =>
   failures
     .map(
       ({ version, code, sentAt, endedAt }) =>
-        ` | ${code} of ${version}, ${formatTimestamp(sentAt)} to ${formatTimestamp(endedAt)}`,
+        ` | ${code} from ${version}, ${formatTimestamp(sentAt)} to ${formatTimestamp(endedAt)}`,
     )
     .join('');
 

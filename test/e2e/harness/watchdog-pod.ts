@@ -54,7 +54,7 @@ export const grantWatchdogPermissions = async (
   );
   const plan = await startAction({ ...inputs, ...watchdogInputs, command: 'plan' }, github.url).done;
   const role = findWatchdogRoleYaml(plan);
-  if (role === null) throw new Error(`plan prints no Role for the watchdog: ${formatLogTail(plan)}`);
+  if (role === null) throw new Error(`\`command: plan\` printed no Role for the watchdog: ${formatLogTail(plan)}`);
   await stack.kubectl(['apply', '-f', '-'], role);
   return role;
 };

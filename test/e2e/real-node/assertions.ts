@@ -70,7 +70,11 @@ export const expectAccurateHarm = ({ claim }: CaseNamespace, release: ObservedRe
   const isAccurate =
     reported !== null && (isHarmLowerBound(release) ? reported > 0 && reported <= observed : reported === observed);
   const text = `report: ${isHarmLowerBound(release) ? 'at least ' : ''}${reported}, clients: ${observed}`;
-  claim(`the failed-request count of ${release.label} is true`, observed > 0 && isAccurate, text);
+  claim(
+    `the report's failed-request count for ${release.label} matches the clients' count`,
+    observed > 0 && isAccurate,
+    text,
+  );
 };
 
 /** Requests that hang are in none of the pods' counters, so the report estimates them from the weight. */

@@ -1,16 +1,17 @@
 #!/usr/bin/env bash
-# Fetches the node's programs and builds the image layers, into the cache of test/e2e/stack.
+# Downloads the node's binaries and builds the image layers. Both go into the cache of test/e2e/stack.
 #
 #   build.sh                  everything
-#   build.sh runtime express  some steps: `runtime` is the node's own programs, `helm` the runner's, the others are layers
+#   build.sh runtime express  only these steps: `runtime` is the node's binaries, `helm` is Helm, the others are image layers
 #
 # A step is skipped while its stamp (a hash of its pins, its function and its app's files) is current.
 set -euo pipefail
 . "$(dirname "$0")/env.sh"
 
-# From conda-forge. Debian's Prometheus has no Kubernetes service discovery.
+# These versions come from conda-forge. Debian's Prometheus has no Kubernetes service discovery.
 PROMETHEUS=2.34.0 COREDNS=1.8.4 HELM3=3.19.0 HELM4=4.2.0
-# From Debian, whose mirrors keep only the current version. They are unpacked, not installed, so that no service starts.
+# These Debian packages are not pinned, because mirrors keep only the current version. They are unpacked, not installed,
+# so that no service starts.
 RUNTIME=(containerd runc containernetworking-plugins docker-registry iptables libip4tc2 libip6tc2 libxtables12 libnftnl11
   libnetfilter-conntrack3 libnfnetlink0 libmnl0)
 
@@ -54,7 +55,7 @@ step_helm() {
   conda_program kubernetes-helm "$HELM4" "$CACHE/helm4/helm"
 }
 
-# The steps below fill their working folder as a root file system. `layer` adds the shared libraries and packs it.
+# The steps below fill their working folder as a root file system. `layer` adds the shared libraries and writes the tar.
 layer() {
   find . -type f \( -perm -u+x -o -name '*.so*' \) -print0 | { xargs -0r ldd 2>/dev/null || true; } |
     { grep -oE '[[:space:]]/(usr/)?lib[^ ]*' || true; } | tr -d ' \t' | sort -u | xargs -r cp -L --parents -t .
@@ -114,7 +115,7 @@ step_express() {
   layer express
 }
 
-step_fastapi() { # on the distribution's Python
+step_fastapi() { # Uses the distribution's Python.
   require /usr/bin/python3 python3
   cp -r "$HERE/apps/fastapi" app
   local version

@@ -46,7 +46,7 @@ const runGoodReleaseCase = async (scene: CaseNamespace): Promise<void> => {
   const { endedAt } = release.run;
   expectAllServedByVersion(
     scene,
-    'the new version serves everything',
+    'the new version serves every request',
     await scene.samples(endedAt, endedAt + 2_000),
     'v2',
   );
@@ -73,7 +73,7 @@ const createBadReleaseCase =
 const runHangWithPodMetricsCase = async (scene: CaseNamespace): Promise<void> => {
   const release = await scene.release('hang', POD_METRICS);
   expectRolledBackByStep(scene, release, 2, 'metric-no-data');
-  expectReportMatches(scene, release, 'names the cause', /.*\bhangs\b.*/);
+  expectReportMatches(scene, release, 'names the hang as the cause', /.*\bhangs\b.*/);
   expectEstimatedHarm(scene, release);
 };
 
@@ -90,7 +90,7 @@ const runTwoBadReleasesCase = async (scene: CaseNamespace): Promise<void> => {
     const served = release.samples.filter(({ version }) => version === release.label).length;
     const countsOnlyOwnRequests = reported !== null && reported > 0 && reported <= served;
     scene.claim(
-      `${release.label} counts only its own requests`,
+      `the report for ${release.label} counts only that canary's requests`,
       countsOnlyOwnRequests,
       `report: ${reported}, clients: ${served}`,
     );
@@ -100,14 +100,18 @@ const runTwoBadReleasesCase = async (scene: CaseNamespace): Promise<void> => {
 const runOneFailingRouteCase = async (scene: CaseNamespace): Promise<void> => {
   const release = await scene.release('fail-pay', POD_METRICS);
   expectReleaseOutcome(scene, release, 'rolled-back, metric-failed');
-  expectReportMatches(scene, release, 'names the route', /.*\/api\/pay.*/);
+  expectReportMatches(scene, release, 'names the failing path', /.*\/api\/pay.*/);
 };
 
 const runKeepAlivePoolCase = async (scene: CaseNamespace): Promise<void> => {
   const release = await scene.release('fail50', { ...REPLICAS_ROUTE, ...SHORT_INTERVAL });
-  expectAllServedByVersion(scene, 'the pool stays on stable', release.samples, 'v1');
-  scene.claim('it is not promoted', release.run.outputs['status'] === 'rolled-back', formatReleaseOutcome(release));
-  expectReportMatches(scene, release, 'names the cause', /.*keep-alive.*/i);
+  expectAllServedByVersion(scene, 'the keep-alive connections stay on stable', release.samples, 'v1');
+  scene.claim(
+    'the release is rolled back',
+    release.run.outputs['status'] === 'rolled-back',
+    formatReleaseOutcome(release),
+  );
+  expectReportMatches(scene, release, 'names keep-alive connections as the cause', /.*keep-alive.*/i);
 };
 
 /**
@@ -125,13 +129,13 @@ const runReplicasRollbackCase = async (scene: CaseNamespace): Promise<void> => {
   expectReleaseOutcome(scene, release, 'rolled-back, metric-failed');
   const { summary, endedAt } = release.run;
   const laterSamples = await scene.samples(parseTrafficReturnTime(summary, endedAt), endedAt + 5_000);
-  expectAllServedByVersion(scene, 'the canary serves nobody after the reported return', laterSamples, 'v1');
+  expectAllServedByVersion(scene, 'the canary serves no request after the reported rollback time', laterSamples, 'v1');
 };
 
 const runNoReadinessProbeCase = async (scene: CaseNamespace): Promise<void> => {
   const plan = await scene.release('v2', { command: 'plan' });
   expectReleaseOutcome(scene, plan, 'planned, planned');
-  expectReportMatches(scene, plan, 'warns', /has no readinessProbe on container app/);
+  expectReportMatches(scene, plan, 'warns about the missing readinessProbe', /has no readinessProbe on container app/);
 };
 
 const runSmokeTestJobCase = async (scene: CaseNamespace): Promise<void> => {
@@ -183,7 +187,7 @@ export const REAL_NODE_CASES: readonly RealNodeCase[] = [
   },
   {
     name: 'one-route',
-    title: "a route with 2% of the traffic fails; the pods' counters",
+    title: "a path with 2% of the traffic fails; analysed with the pods' metrics",
     app: 'fastapi',
     play: runOneFailingRouteCase,
   },
@@ -191,12 +195,17 @@ export const REAL_NODE_CASES: readonly RealNodeCase[] = [
   { name: 'twice-bad', title: 'two bad releases in a row', app: 'express', play: runTwoBadReleasesCase },
   {
     name: 'hang',
-    title: "never answers; Traefik's counters",
+    title: "the canary hangs; analysed with Traefik's metrics",
     app: 'express',
     isShort: true,
     play: createBadReleaseCase('hang', 2),
   },
-  { name: 'hang-pods', title: "never answers; the pods' counters", app: 'fastapi', play: runHangWithPodMetricsCase },
+  {
+    name: 'hang-pods',
+    title: "the canary hangs; analysed with the pods' metrics",
+    app: 'fastapi',
+    play: runHangWithPodMetricsCase,
+  },
   {
     name: 'checks',
     title: 'a Job in `checks` fails one release and passes the next',
@@ -211,11 +220,17 @@ export const REAL_NODE_CASES: readonly RealNodeCase[] = [
     loads: [{ direct: true, clients: 19, reconnectMs: 60_000 }],
     play: runReplicasRollbackCase,
   },
-  { name: 'watchdog', title: 'the runner is killed at 50%', app: 'express', isShort: true, play: runLostRunnerCase },
+  {
+    name: 'watchdog',
+    title: 'the runner is killed at 50%, and the watchdog returns traffic to stable',
+    app: 'express',
+    isShort: true,
+    play: runLostRunnerCase,
+  },
   ...SELECTOR_CASES,
   {
     name: 'unauthorized',
-    title: 'answers 401 to everyone',
+    title: 'the canary responds with 401 to every request',
     app: 'express',
     play: createBadReleaseCase('unauthorized', 1),
   },

@@ -102,13 +102,17 @@ const runQuickStartCase = async (scene: CaseNamespace, route: string): Promise<v
     const statusExitCode = shell.enter(`canary-rollout status -n ${scene.namespace} --watch`);
     const release = await scene.finish('workflow', action);
     shell.type(CTRL_C);
-    scene.claim('status --watch follows it', (await statusExitCode) === 0 && shell.raw().includes('pods ready'), '');
+    scene.claim(
+      '`status --watch` follows the rollout',
+      (await statusExitCode) === 0 && shell.raw().includes('pods ready'),
+      '',
+    );
     expectReleaseOutcome(scene, release, 'promoted, completed');
     await expectCommandSucceeds(scene, shell, `kubectl -n ${scene.namespace} get deployments -o wide`);
     const { endedAt } = release.run;
     expectAllServedByVersion(
       scene,
-      'the new version serves everything',
+      'the new version serves every request',
       await scene.samples(endedAt, endedAt + 2_000),
       SHA,
     );
@@ -148,7 +152,7 @@ const runTerminalReleaseCase = (scene: CaseNamespace): Promise<void> =>
     );
     expectAllServedByVersion(
       scene,
-      'the old version serves everything',
+      'the old version serves every request',
       await scene.samples(endedAt, endedAt + 2_000),
       'v1',
     );

@@ -1,4 +1,4 @@
-# Folders and addresses. Sourced by the other scripts.
+# Defines the node's folders and addresses. The other scripts source this file.
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 BIN=${CANARY_STACK_BIN:-$HOME/.cache/canary-rollout-stack/bin} # Kubernetes, etcd and Traefik, shared with test/e2e/stack
 CACHE=$BIN/real-node

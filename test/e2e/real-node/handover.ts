@@ -51,12 +51,12 @@ const expectRolledBackCleanly = async (scene: CaseNamespace, release: ObservedRe
 
 const expectOnlyVersionRemains = async (scene: CaseNamespace, version: string): Promise<void> => {
   const from = Date.now();
-  expectAllServedByVersion(scene, `${version} serves everything`, await scene.samples(from, from + 2_000), version);
+  expectAllServedByVersion(scene, `${version} serves every request`, await scene.samples(from, from + 2_000), version);
   const names = await scene.kubectl(['get', 'deployments,services,configmaps,leases', '-o', 'name']);
-  expectEqualText(scene, 'nothing of the rollout is left', (names.match(/\S*canary\S*/g) ?? []).join(), '');
+  expectEqualText(scene, 'the rollout leaves no objects behind', (names.match(/\S*canary\S*/g) ?? []).join(), '');
 };
 
-// --- Shapes 6 and 8: a GitOps tool or an operator updates stable ---
+// --- A GitOps tool or an operator updates stable ---
 
 const runExternalPromotionCase = async (scene: CaseNamespace, inputs: ActionInputs, owner: RegExp): Promise<void> => {
   const rejectedRelease = await scene.release('v2', { ...QUICK_INPUTS, ...inputs });
@@ -69,7 +69,7 @@ const runExternalPromotionCase = async (scene: CaseNamespace, inputs: ActionInpu
   expectReleaseOutcome(scene, pausedRelease, 'paused, paused');
   expectEqualText(
     scene,
-    "the action has not written stable's spec",
+    "the action has not changed stable's spec",
     await readJsonPath(scene, 'deployment/checkout', '.metadata.generation'),
     generation,
   );
@@ -119,7 +119,7 @@ const deployOwnedByOperator = async (namespace: string, images: PushedImages): P
   await runClusterKubectl(['-n', namespace, 'patch', 'deployment/checkout', '--type=merge', '-p', patch]);
 };
 
-// --- Shape 7: a moving image tag ---
+// --- A moving image tag ---
 
 /** Points the `latest` tag to another build, as `docker push` would. Returns the build's digest. */
 const pushAsLatest = async (images: PushedImages, tag: string): Promise<string> => {
@@ -230,21 +230,21 @@ const runRouteAtGatewayCase = async (scene: CaseNamespace): Promise<void> => {
 export const HANDOVER_CASES: readonly RealNodeCase[] = [
   {
     name: 'gitops',
-    title: 'shape 6: a commit updates stable, and the proxy has no weights to set',
+    title: 'GitOps: a commit updates stable, with `route: replicas`',
     app: 'express',
     deploy: deployAsArgoCdApp,
     play: (scene) => runExternalPromotionCase(scene, { route: 'replicas', drain: '' }, /Argo CD Application checkout/),
   },
   {
     name: 'moving-tag',
-    title: 'shape 7: a new build under `latest`, with a worker',
+    title: 'a moving tag: a new build under `latest`, with a worker',
     app: 'express',
     deploy: deployWithLatestTag,
     play: runMovingTagCase,
   },
   {
     name: 'operator',
-    title: "shape 8: a platform's operator owns the Deployment",
+    title: 'an operator owns the Deployment',
     app: 'express',
     deploy: deployOwnedByOperator,
     play: (scene) => runExternalPromotionCase(scene, {}, /App benefits/),

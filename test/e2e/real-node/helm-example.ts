@@ -98,7 +98,7 @@ const runHelmExampleCase = async (scene: CaseNamespace): Promise<void> => {
     const failed = selectFailedSamples(bad.samples);
     const isLimited = failed.length <= MAX_FAILED_REQUESTS && failed.every(({ version }) => version === BAD_VERSION);
     scene.claim(
-      `${bad.label} costs at most ${MAX_FAILED_REQUESTS} requests, all its own`,
+      `${bad.label} fails at most ${MAX_FAILED_REQUESTS} requests, all on the canary`,
       isLimited,
       formatSampleFailures(bad.samples),
     );
@@ -108,7 +108,7 @@ const runHelmExampleCase = async (scene: CaseNamespace): Promise<void> => {
     expectNoFailedSamples(scene, good);
     const images = await scene.kubectl(['get', 'deployments', '-o', 'jsonpath={.items[*].spec..image}']);
     scene.claim(
-      `web and worker have ${tag}`,
+      `web and worker run ${tag}`,
       images.split(' ').every((image) => image.endsWith(`:${tag}`)),
       images,
     );

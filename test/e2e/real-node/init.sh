@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# PID 1 of the node; started by node.sh in new namespaces.
+# Runs as the node's PID 1. node.sh starts it in new Linux namespaces.
 set -euo pipefail
 [ $$ = 1 ] || { echo "init.sh is started by node.sh" >&2; exit 1; }
 . "$(dirname "$0")/env.sh"
@@ -8,11 +8,11 @@ export KUBECONFIG=$STATE/admin.conf
 start() { "${@:2}" >"$STATE/log/$1.log" 2>&1 & }
 await() { for _ in {1..300}; do "${@:2}" >/dev/null 2>&1 && { echo "$SECONDS s: $1"; return; }; sleep 1; done; echo "timed out waiting for the $1"; exit 1; }
 
-# --- mounts: nothing of the machine can be written by accident ---
+# --- mounts: these keep the node from writing to the host by accident ---
 hostname node
 mount -t sysfs -o ro sysfs /sys
 mount -t tmpfs tmpfs /sys/fs/cgroup
-while IFS=: read -r _ controllers _; do # only hierarchies that exist: to mount another would create it machine-wide
+while IFS=: read -r _ controllers _; do # Mounts only existing cgroup hierarchies. A new one would be created host-wide.
   [ -n "$controllers" ] || continue
   dir=/sys/fs/cgroup/${controllers#name=}
   mkdir "$dir"
@@ -24,18 +24,18 @@ mount --bind lib /var/lib
 mount --bind log /var/log
 mount --bind /proc/sys /proc/sys && mount --bind /proc/sys/net /proc/sys/net && mount -o remount,bind,ro /proc/sys
 for setting in vm/overcommit_memory=1 vm/panic_on_oom=0 kernel/panic=10 kernel/panic_on_oops=1 \
-  kernel/keys/root_maxkeys=1000000 kernel/keys/root_maxbytes=25000000; do # kubelet writes them unless it reads these
+  kernel/keys/root_maxkeys=1000000 kernel/keys/root_maxbytes=25000000; do # The kubelet writes these sysctls unless they have these values.
   file=/run/sysctl.$(basename "${setting%=*}")
   echo "${setting#*=}" >"$file" && mount --bind "$file" "/proc/sys/${setting%=*}"
 done
-mount --make-rshared / # for the kubelet; within this mount namespace only
+mount --make-rshared / # The kubelet needs shared mounts. This affects only this mount namespace.
 for dir in /sys/fs/cgroup/*/; do echo 1 >"$dir/cgroup.clone_children"; mkdir "$dir/pods"; done
-# By default all pods together would weigh as much as one thread of the API server.
+# By default, all pods together would get the same CPU share as one API server thread.
 for file in /sys/fs/cgroup/*/pods/cpu.shares; do echo 8192 >"$file"; done
 
-# --- network: no link to the outside ---
+# --- network: isolated from the host and the internet ---
 ip link set lo up
-# The node address must not be on loopback. Without a default route, the Service range needs its own.
+# The node address must not be on loopback. Without a default route, the Service CIDR needs its own route.
 ip link add node0 type bridge && ip address add "$NODE_IP/24" dev node0 && ip link set node0 up
 ip route add "$SERVICE_NET" dev node0
 echo 1 >/proc/sys/net/ipv4/ip_forward
@@ -46,7 +46,7 @@ cat >cni/10-pods.conflist <<END
   "ipam": { "type": "host-local", "ranges": [[{ "subnet": "$POD_NET" }]] } }] }
 END
 
-# --- identities: one authority, and one administrator for all components ---
+# --- certificates: one CA, and one admin certificate for all components ---
 key=(-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 30)
 openssl req -x509 "${key[@]}" -subj /CN=ca -keyout ca.key -out ca.crt 2>/dev/null
 openssl req -x509 "${key[@]}" -subj /O=system:masters/CN=admin -CA ca.crt -CAkey ca.key -keyout node.key -out node.crt \
@@ -75,7 +75,7 @@ version = 2
 disabled_plugins = ["io.containerd.internal.v1.opt"]
 [plugins."io.containerd.grpc.v1.cri"]
   sandbox_image = "$REGISTRY/pause:1"
-  restrict_oom_score_adj = true # asks for no lower OOM score than its own: that needs CAP_SYS_RESOURCE
+  restrict_oom_score_adj = true # An OOM score below containerd's own would need CAP_SYS_RESOURCE.
   disable_apparmor = true
   cni = { bin_dir = "$CACHE/debian/usr/lib/cni", conf_dir = "$STATE/cni" }
 END
@@ -112,10 +112,10 @@ evictionHard: { memory.available: 100Mi }
 imageGCHighThresholdPercent: 100
 END
 start kubelet kubelet --config kubelet.yaml --kubeconfig admin.conf --node-ip "$NODE_IP"
-# --conntrack-max-per-core 0: the limit is machine-wide.
+# --conntrack-max-per-core 0 leaves the conntrack limit alone, because it is host-wide.
 start kube-proxy kube-proxy --kubeconfig admin.conf --proxy-mode iptables --cluster-cidr "$POD_NET" --conntrack-max-per-core 0 --oom-score-adj 0
 printf '.:53 {\n bind %s\n kubernetes cluster.local {\n  kubeconfig %s node\n }\n}\n' "$NODE_IP" "$KUBECONFIG" >Corefile
 start coredns coredns -conf Corefile
 await node kubectl wait --for condition=Ready node/node
 touch ready
-while :; do sleep 3600 & wait $!; done # and reap the orphans
+while :; do sleep 3600 & wait $!; done # Keeps PID 1 alive, so that it reaps orphaned processes.

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # kind.sh KUBECONFIG: creates the kind cluster `canary-e2e`, with a registry at localhost:5001 that its node pulls from.
-# After https://kind.sigs.k8s.io/docs/user/local-registry/. Needs Docker and kind.
+# It follows https://kind.sigs.k8s.io/docs/user/local-registry/. Needs Docker and kind.
 set -euo pipefail
 kubeconfig=${1:?usage: kind.sh KUBECONFIG}
 name=canary-e2e

@@ -33,7 +33,7 @@ const grantPodProxyAccess = async (scene: CaseNamespace, verbs: readonly string[
 const expectRolledBackByLoad = (scene: CaseNamespace, release: ObservedRelease, metric: string): void => {
   expectRolledBackByStep(scene, release, 0);
   const { 'failed-metric': failedMetric, reason = '' } = release.run.outputs;
-  scene.claim(`${release.label} fails ${metric}`, failedMetric === metric, reason);
+  scene.claim(`${release.label} fails the \`${metric}\` metric`, failedMetric === metric, reason);
 };
 
 const expectGeneratedRequestsSucceed = (scene: CaseNamespace, { label, run }: ObservedRelease): void => {
@@ -41,7 +41,7 @@ const expectGeneratedRequestsSucceed = (scene: CaseNamespace, { label, run }: Ob
   const didAllSucceed =
     counts.length > 0 &&
     counts.every((count) => getValueAtPath(count, 'failures') === 0 && Number(getValueAtPath(count, 'requests')) >= 20);
-  scene.claim(`${label} answers every generated request`, didAllSucceed, JSON.stringify(counts));
+  scene.claim(`${label} responds successfully to every generated request`, didAllSucceed, JSON.stringify(counts));
 };
 
 const runLoadWithoutUsersCase = async (scene: CaseNamespace): Promise<void> => {
@@ -81,7 +81,11 @@ const runLoadWithMetricsCase = async (scene: CaseNamespace): Promise<void> => {
   const users = release.samples.filter(({ version }) => version === 'v2').length;
   const generated = getValueAtPath(release.run.result, 'load', 0, 'errors', 'canary', 'requests');
   const text = `report: ${reported}, clients: ${users}, generated: ${generated}`;
-  scene.claim('only users count as requests of the canary', reported <= users && reported > users / 2, text);
+  scene.claim(
+    "the report's canary request count excludes generated requests",
+    reported <= users && reported > users / 2,
+    text,
+  );
 };
 
 export const LOAD_CASES: readonly RealNodeCase[] = [
@@ -94,7 +98,7 @@ export const LOAD_CASES: readonly RealNodeCase[] = [
   },
   {
     name: 'load-users',
-    title: '`load` keeps users from three bad versions',
+    title: '`load` catches three bad versions before users reach them',
     app: 'express',
     play: runLoadWithUsersCase,
   },

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# node.sh COMMAND...: starts one Kubernetes node in namespaces and cgroups of its own, runs the command in the node's network
+# node.sh COMMAND...: starts one Kubernetes node in its own namespaces and cgroups, runs the command in the node's network
 # namespace with KUBECONFIG set, and removes the node. Needs root and `build.sh runtime`.
 # With NODE_LOGS set, the components' logs are copied to that folder.
 set -euo pipefail
@@ -14,7 +14,7 @@ set -euo pipefail
 STATE=$(mktemp -d -t canary-rollout-node-XXXXXX)
 cgroups=() unshare_pid='' command_pid=''
 
-# Below the caller's cgroups, so that the caller's limits still hold.
+# Creates the node's cgroups below the caller's, so that the caller's limits still apply.
 make_cgroups() {
   local controllers path dir file
   while IFS=: read -r _ controllers path; do
@@ -24,13 +24,13 @@ make_cgroups() {
     mkdir "$dir"
     cgroups+=("$dir")
     case ,$controllers, in
-      *,cpuset,*) for file in cpuset.cpus cpuset.mems; do cat "$dir/../$file" >"$dir/$file"; done ;; # a new cpuset is empty
-      *,cpu,*) echo 4096 >"$dir/cpu.shares" ;; # else the whole node weighs as much as one process beside it
+      *,cpuset,*) for file in cpuset.cpus cpuset.mems; do cat "$dir/../$file" >"$dir/$file"; done ;; # A new cpuset is empty.
+      *,cpu,*) echo 4096 >"$dir/cpu.shares" ;; # By default, the whole node would get the CPU share of one process.
     esac
   done </proc/self/cgroup
 }
 
-# The end of the node's PID 1 ends all its processes, mounts and links. `unshare` returns when they are gone.
+# Killing the node's PID 1 removes all its processes, mounts and network links. `unshare` returns when they are gone.
 stop() {
   local init dir
   trap '' INT TERM
@@ -48,7 +48,7 @@ mkdir "$STATE"/{log,lib}
 make_cgroups
 (
   for dir in "${cgroups[@]}"; do echo $BASHPID >"$dir/cgroup.procs"; done
-  # --pdeathsig: the node also ends when this script is killed.
+  # With --pdeathsig, the node also stops if this script is killed.
   exec env -i PATH="$PATH" HOME="$STATE" STATE="$STATE" CANARY_STACK_BIN="$BIN" setsid setpriv --pdeathsig KILL \
     unshare --net --mount --pid --uts --ipc --cgroup --fork --kill-child --mount-proc "$HERE/init.sh"
 ) </dev/null >"$STATE/log/init.log" 2>&1 &

@@ -76,7 +76,11 @@ const runCaseAndBuildRows = async (
       ),
     );
   } catch (error) {
-    assertions.claim('it runs to its end', false, error instanceof Error ? error.message : String(error));
+    assertions.claim(
+      'the case finishes without an exception',
+      false,
+      error instanceof Error ? error.message : String(error),
+    );
   }
   await saveLogsAndDeleteNamespace(folder, namespace);
   recorder.took(testCase.name, (Date.now() - startedAt) / 1000);

@@ -29,7 +29,11 @@ export const runRollbackReportCase = async (scene: CaseNamespace): Promise<void>
     const values = await Promise.all(queries.map((query) => queryMaxValue(scene, query, startedAt, Date.now())));
     const [canary = 0, stable = 1] = values;
     scene.claim('Prometheus has data for each query of the report', values.every(Number.isFinite), values.join(', '));
-    scene.claim('they show the failures on the canary only', canary > 0.2 && stable === 0, `${canary}, ${stable}`);
+    scene.claim(
+      "the report's queries show failures only on the canary",
+      canary > 0.2 && stable === 0,
+      `${canary}, ${stable}`,
+    );
   } finally {
     await receivers.stop();
   }

@@ -62,13 +62,13 @@ const runAbortThenPromoteCase = async (scene: CaseNamespace): Promise<void> => {
   const { samples } = release;
   expectAllServedByVersion(
     scene,
-    'the switch moves everybody',
+    'after the selector switch, the new version serves every request',
     selectSamplesBetween(samples, switchedAt + SWITCH_PROPAGATION_MS, abortedAt),
     'v2',
   );
   const seconds = measureSecondsToLastRequest(samples, 'v2', abortedAt);
   scene.claim(
-    'the abort moves everybody back',
+    `an abort returns all traffic to stable within ${SWITCH_PROPAGATION_MS / 1000} s`,
     seconds * 1000 < SWITCH_PROPAGATION_MS,
     `last v2 request after ${seconds}s`,
   );
@@ -76,7 +76,7 @@ const runAbortThenPromoteCase = async (scene: CaseNamespace): Promise<void> => {
   expectReleaseOutcome(scene, good, 'promoted, completed');
   expectNoFailedSamples(scene, good);
   const after = await readServiceSpecAndMetadata(scene);
-  scene.claim('the Service is as it was', after === before, after === before ? 'spec, labels, annotations' : after);
+  scene.claim('the Service is restored', after === before, after === before ? 'spec, labels, annotations' : after);
 };
 
 const runBadReleaseCase = async (scene: CaseNamespace): Promise<void> => {
@@ -84,9 +84,9 @@ const runBadReleaseCase = async (scene: CaseNamespace): Promise<void> => {
   expectReleaseOutcome(scene, release, 'rolled-back, metric-failed');
   const lost = selectFailedSamples(release.samples).filter(({ version }) => version !== 'fail50');
   const firstBadRequestAt = release.samples.find(({ version }) => version === 'fail50')?.at ?? 0;
-  const exposureText = `users met it for ${measureSecondsToLastRequest(release.samples, 'fail50', firstBadRequestAt)}s`;
+  const exposureText = `the bad version served users for ${measureSecondsToLastRequest(release.samples, 'fail50', firstBadRequestAt)}s`;
   scene.claim(
-    "only the bad version's own errors fail",
+    'only the bad version fails requests',
     lost.length === 0,
     `${formatSampleFailures(lost)} lost; ${exposureText}`,
   );
@@ -102,14 +102,18 @@ const runOpenConnectionsCase = async (scene: CaseNamespace): Promise<void> => {
   const onStable = lateSamples.filter(({ version }) => version === 'v1').length;
   const isSplit = onStable > 0 && onStable < lateSamples.length;
   scene.claim(
-    'open connections stay on stable',
+    'some open connections stay on stable after the switch',
     isSplit,
     `25s after the switch: ${onStable} of ${lateSamples.length} on v1`,
   );
   const after = await scene.samples(abortedAt, abortedAt + 75_000);
   const seconds = measureSecondsToLastRequest(after, 'v2', abortedAt);
   const detail = `last v2 request after ${seconds}s; failed: ${formatSampleFailures(after)}`;
-  scene.claim('they stay on the canary until they end', seconds * 1000 > SWITCH_PROPAGATION_MS && seconds < 70, detail);
+  scene.claim(
+    'after the abort, open connections stay on the canary until they close',
+    seconds * 1000 > SWITCH_PROPAGATION_MS && seconds < 70,
+    detail,
+  );
 };
 
 const runSelectorWatchdogCase = async (scene: CaseNamespace): Promise<void> => {
@@ -121,7 +125,11 @@ const runSelectorWatchdogCase = async (scene: CaseNamespace): Promise<void> => {
   const switchedBackAt = await waitForSelector(scene, 'checkout');
   const samples = await scene.samples(run.startedAt, switchedBackAt + 2 * SWITCH_PROPAGATION_MS);
   const seconds = measureSecondsToLastRequest(samples, 'v2', run.endedAt);
-  scene.claim('the watchdog switches back', seconds > 15 && seconds < 55, `last v2 request ${seconds}s after the kill`);
+  scene.claim(
+    'the watchdog switches the selector back to stable',
+    seconds > 15 && seconds < 55,
+    `last v2 request ${seconds}s after the kill`,
+  );
   scene.claim('no request fails', selectFailedSamples(samples).length === 0, formatSampleFailures(samples));
 };
 
@@ -135,14 +143,14 @@ export const SELECTOR_CASES: readonly RealNodeCase[] = [
   },
   {
     name: 'selector-bad',
-    title: "`route: selector`; errors against stable's baseline",
+    title: "`route: selector`; a bad version is compared with stable's baseline and rolled back",
     app: 'express',
     loads: NEW_CONNECTIONS,
     play: runBadReleaseCase,
   },
   {
     name: 'selector-open',
-    title: '`route: selector`; open connections do not follow',
+    title: '`route: selector`; open connections do not follow the switch',
     app: 'express',
     loads: [{ direct: true, clients: 10, reconnectMs: 60_000 }],
     play: runOpenConnectionsCase,

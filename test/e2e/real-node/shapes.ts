@@ -55,7 +55,7 @@ const expectAllImageTags = async (scene: CaseNamespace, label: string, tag: stri
   const images = await readJsonPath(scene, 'deployments,cronjobs', '.items[*].spec..image');
   expectJsonEqual(
     scene,
-    `after ${label}, every workload has ${tag}`,
+    `after ${label}, every workload runs ${tag}`,
     [...new Set(images.split(' ').map((image) => image.split(':').at(-1)))],
     [tag],
   );
@@ -65,7 +65,7 @@ const expectNoRolloutObjects = async (scene: CaseNamespace, label: string): Prom
   const names = await scene.kubectl(['get', 'deployments,services,configmaps,secrets,leases', '-o', 'name']);
   expectJsonEqual(
     scene,
-    `${label} leaves no copy and no state`,
+    `${label} leaves no canary objects or saved state behind`,
     names.split('\n').filter((name) => /-canary|canary-rollout-/.test(name)),
     [],
   );
@@ -87,7 +87,7 @@ const expectOutcomeAndTraffic = async (
   const observedVersions = [...new Set(samples.map(({ version }) => version))].sort();
   expectJsonEqual(
     scene,
-    `during ${label}, only these versions answer`,
+    `during ${label}, only the expected versions respond`,
     observedVersions,
     [...new Set(versions)].sort(),
   );
@@ -102,7 +102,7 @@ const expectOutcomeAndTraffic = async (
   const serving = outcome.startsWith('rolled-back') ? first : last;
   expectAllServedByVersion(
     scene,
-    `after ${label}, ${serving} serves everything`,
+    `after ${label}, ${serving} serves every request`,
     await scene.samples(run.endedAt - 1_000, run.endedAt),
     serving,
   );
@@ -178,14 +178,14 @@ const expectHelmCommandSucceeds = async (
   expectJsonEqual(scene, `a plain helm ${args[0]} works`, error, '');
 };
 
-// --- Shape 1: a chart whose ConfigMap and Secret have fixed names ---
+// --- A chart whose ConfigMap and Secret have fixed names ---
 
 const OLD_KEY = 'old-mail-key-0123456789';
 const NEW_KEY = 'new-mail-key-9876543210';
 
 const buildConfigChartCase = (major: HelmMajorVersion): RealNodeCase => ({
   name: `helm${major}-config`,
-  title: `shape 1, Helm ${major}: a Deployment, a ConfigMap and a Secret with \`lookup\``,
+  title: `Helm ${major}: a Deployment, a ConfigMap and a Secret with \`lookup\``,
   app: 'express',
   deploy: async (namespace, images) => {
     await runHelm(major, namespace, [
@@ -211,25 +211,25 @@ const buildConfigChartCase = (major: HelmMajorVersion): RealNodeCase => ({
     const cookie = await readJsonPath(scene, 'secret/checkout', '.data.COOKIE_KEY');
     const bad = await release('bad-config', 0);
     await expectOutcomeAndTraffic(scene, bad, ROLLED_BACK, ['v1+20+old', 'v2+0+new']);
-    expectJsonEqual(scene, 'a bad release makes no revision', await listHelmRevisionStatuses(major, scene), [
+    expectJsonEqual(scene, 'a bad release creates no Helm revision', await listHelmRevisionStatuses(major, scene), [
       'deployed',
     ]);
     expectJsonEqual(
       scene,
-      'a bad release leaves the config',
+      'a bad release leaves the ConfigMap unchanged',
       await readJsonPath(scene, 'configmap/checkout', '.data.PAGE_SIZE'),
       '20',
     );
     const good = await release('v2', 50);
     await expectOutcomeAndTraffic(scene, good, PROMOTED, ['v1+20+old', 'v2+50+new']);
-    expectJsonEqual(scene, 'a good release makes one revision', await listHelmRevisionStatuses(major, scene), [
+    expectJsonEqual(scene, 'a good release creates one Helm revision', await listHelmRevisionStatuses(major, scene), [
       'superseded',
       'deployed',
     ]);
     const allOutput = [bad, good].map(({ run }) => `${run.log}${run.summary}${JSON.stringify(run.outputs)}`).join();
     expectJsonEqual(
       scene,
-      'no secret is shown',
+      'no secret appears in the log, summary or outputs',
       [NEW_KEY, btoa(NEW_KEY), cookie].filter((secret) => allOutput.includes(secret)),
       [],
     );
@@ -250,7 +250,7 @@ const buildConfigChartCase = (major: HelmMajorVersion): RealNodeCase => ({
   },
 });
 
-// --- Shape 2: a chart with hooks, a worker and its own route ---
+// --- A chart with hooks, a worker and its own route ---
 
 const buildHookChartArgs = (images: PushedImages, tag: string, ...extraArgs: readonly string[]): readonly string[] => [
   ...['upgrade', '--install', 'shop', getChartPath('hook'), '--set-string', `image=${images.byTag('express', tag)}`],
@@ -291,7 +291,7 @@ const runGoodHookChartRelease = async (scene: CaseNamespace, major: HelmMajorVer
   expectJsonEqual(scene, 'the post-upgrade hook runs once', await countJobPods(scene, 'announce'), 1);
   expectJsonEqual(
     scene,
-    'hooks are deleted by their policy',
+    'hook Jobs are deleted according to their delete policy',
     await readJsonPath(scene, 'jobs', '.items[*].metadata.name'),
     'migrate',
   );
@@ -304,13 +304,13 @@ const runGoodHookChartRelease = async (scene: CaseNamespace, major: HelmMajorVer
       readJsonPath(scene, 'httproute/checkout', path),
     ),
   );
-  expectJsonEqual(scene, 'the route is as the chart has it', route, ['checkout', '/api']);
+  expectJsonEqual(scene, 'the route matches the chart', route, ['checkout', '/api']);
   await expectHelmCommandSucceeds(scene, major, ['rollback', 'shop']);
 };
 
 const buildHookChartCase = (major: HelmMajorVersion): RealNodeCase => ({
   name: `helm${major}-hook`,
-  title: `shape 2, Helm ${major}: a migration hook, a worker, and the route in the chart`,
+  title: `Helm ${major}: a migration hook, a worker, and the route in the chart`,
   app: 'express',
   deploy: createHookChartInstaller(major),
   play: async (scene) => {
@@ -318,7 +318,12 @@ const buildHookChartCase = (major: HelmMajorVersion): RealNodeCase => ({
     await expectOutcomeAndTraffic(scene, failed, 'rolled-back, migration-failed', ['v1']);
     const bad = await scene.finish('fail100', startHookChartRelease(scene, major, 'fail100'));
     await expectOutcomeAndTraffic(scene, bad, ROLLED_BACK, ['v1', 'fail100']);
-    expectReportMatches(scene, bad, 'says that the migration stays', /migration is not rolled back.*migrate/);
+    expectReportMatches(
+      scene,
+      bad,
+      'says that the migration is not rolled back',
+      /migration is not rolled back.*migrate/,
+    );
     await expectAllImageTags(scene, 'fail100', 'v1');
     await runGoodHookChartRelease(scene, major, 4);
     await expectHelmCommandSucceeds(scene, major, buildHookChartArgs(scene.images, 'v3', '--set', 'path=/api/'));
@@ -341,7 +346,7 @@ const runKilledDuringHelmCase = async (scene: CaseNamespace): Promise<void> => {
   expectNoFailedSamples(scene, await scene.finish('killed', first));
   expectJsonEqual(
     scene,
-    'the kill leaves the release pending',
+    'the kill leaves the Helm release in pending-upgrade',
     (await listHelmRevisionStatuses(4, scene)).at(-1),
     'pending-upgrade',
   );
@@ -356,7 +361,12 @@ const runKilledDuringHelmCase = async (scene: CaseNamespace): Promise<void> => {
     [await countJobPods(scene, 'migrate'), await countJobPods(scene, 'announce')],
     [2, 1],
   );
-  expectJsonEqual(scene, 'the release is deployed', (await listHelmRevisionStatuses(4, scene)).at(-1), 'deployed');
+  expectJsonEqual(
+    scene,
+    'the latest Helm revision is deployed',
+    (await listHelmRevisionStatuses(4, scene)).at(-1),
+    'deployed',
+  );
 };
 
 /**
@@ -385,7 +395,7 @@ const runAtomicThenInstallCase = async (scene: CaseNamespace): Promise<void> => 
   await expectAllImageTags(scene, 'the first install', 'v2');
 };
 
-// --- Shape 3: all manifests in one file ---
+// --- All manifests in one file ---
 
 const renderOneFileManifest = (namespace: string, images: PushedImages, tag: string): string =>
   renderShapeManifest('one-file.yaml', {
@@ -407,7 +417,10 @@ const runOneFileCase = async (scene: CaseNamespace): Promise<void> => {
     await readJsonPath(scene, 'configmap/checkout', '.data.OLD'),
     await readJsonPath(scene, 'deployment/checkout', '.spec..env[*].name'),
   ];
-  expectJsonEqual(scene, 'what the file no longer has is removed', remainingValues, ['', 'NEW']);
+  expectJsonEqual(scene, 'the ConfigMap key and env variable that the file dropped are removed', remainingValues, [
+    '',
+    'NEW',
+  ]);
   await expectOutcomeAndTraffic(
     scene,
     await scene.finish('rollback', scene.start('v2', { ...QUICK_INPUTS, command: 'rollback' })),
@@ -417,7 +430,7 @@ const runOneFileCase = async (scene: CaseNamespace): Promise<void> => {
   await expectEmptyKubectlDiff(scene, 'the rollback', file('v1'));
 };
 
-// --- Shape 4: one image on many workloads ---
+// --- One image on many workloads ---
 
 const runSetImageCase = async (scene: CaseNamespace): Promise<void> => {
   const release = (tag: string): Promise<ObservedRelease> => {
@@ -448,7 +461,7 @@ const runSetImageCase = async (scene: CaseNamespace): Promise<void> => {
   await expectAllImageTags(scene, 'the rollback', 'v2');
 };
 
-// --- Shape 5: a kustomization with two images and a Job ---
+// --- A kustomization with two images and a Job ---
 
 const buildKustomizationFiles = (namespace: string, images: PushedImages, tag: string): FilesByName => {
   const [api = '', queue = ''] = (['express', 'queue'] as const).map((name) => images.byTag(name, '').slice(0, -1));
@@ -472,10 +485,12 @@ const runKustomizeCase = async (scene: CaseNamespace): Promise<void> => {
     scene.finish(tag, scene.start(tag, inputs, files(tag), { PATH: BIN }));
   const pageSizes = (): Promise<string> => readJsonPath(scene, 'configmaps', '.items[*].data.PAGE_SIZE');
   await expectOutcomeAndTraffic(scene, await release('fail100'), ROLLED_BACK, ['v1+20', 'fail100+50']);
-  expectJsonEqual(scene, 'the new ConfigMap stays beside the old one', (await pageSizes()).split(' ').sort(), [
-    '20',
-    '50',
-  ]);
+  expectJsonEqual(
+    scene,
+    'the new ConfigMap is kept next to the old one after the rollback',
+    (await pageSizes()).split(' ').sort(),
+    ['20', '50'],
+  );
   await expectAllImageTags(scene, 'fail100', 'v1');
   await expectOutcomeAndTraffic(scene, await release('v2'), PROMOTED, ['v1+20', 'v2+50']);
   await expectAllImageTags(scene, 'v2', 'v2');
@@ -496,7 +511,7 @@ export const SHAPE_CASES: readonly RealNodeCase[] = [
   buildConfigChartCase(4),
   {
     name: 'set-image',
-    title: 'shape 4: one image on two workers and a CronJob, after a Job',
+    title: 'one image on two workers and a CronJob, after a migration Job',
     app: 'express',
     deploy: createManifestDeployer((namespace, images) =>
       renderShapeManifest('many.yaml', { namespace, image: images.byTag('express', 'v1') }),
@@ -507,14 +522,14 @@ export const SHAPE_CASES: readonly RealNodeCase[] = [
   buildHookChartCase(4),
   {
     name: 'one-file',
-    title: 'shape 3: web, worker, CronJob, ConfigMap, autoscaler and route in one file',
+    title: 'web, worker, CronJob, ConfigMap, autoscaler and route in one file',
     app: 'express',
     deploy: createManifestDeployer((namespace, images) => renderOneFileManifest(namespace, images, 'v1')),
     play: runOneFileCase,
   },
   {
     name: 'kustomize',
-    title: 'shape 5: two images, a generated ConfigMap and a Job',
+    title: 'Kustomize: two images, a generated ConfigMap and a Job',
     app: 'express',
     deploy: createManifestDeployer((namespace, images) =>
       runKustomizeBuild(buildKustomizationFiles(namespace, images, 'v1')),
@@ -530,14 +545,14 @@ export const SHAPE_CASES: readonly RealNodeCase[] = [
   },
   {
     name: 'helm-atomic',
-    title: '`--atomic` undoes the upgrade; a first install',
+    title: '`--atomic` undoes the upgrade, and then the chart is installed from scratch',
     app: 'express',
     deploy: createHookChartInstaller(3),
     play: runAtomicThenInstallCase,
   },
   {
     name: 'helm-good',
-    title: 'the good release of shape 2 alone',
+    title: 'only the good release of `helm4-hook`',
     app: 'express',
     isShort: true,
     deploy: createHookChartInstaller(4),

@@ -61,7 +61,7 @@ const expectClientsReassigned = ({ claim }: CaseNamespace, first: ObservedReleas
     [...before].filter(([client, sequence]) => sequence === from && now.get(client) === to).length;
   const [toStable, toCanary] = [countMovedClients('old new old', 'old'), countMovedClients('old', 'new')];
   const text = `${toStable} earlier canary clients on stable, ${toCanary} earlier stable clients on the canary`;
-  claim('cookies of the first rollout pin nobody in the second', toStable > 0 && toCanary > 0, text);
+  claim('cookies from the first rollout do not pin clients in the second', toStable > 0 && toCanary > 0, text);
 };
 
 const runStickyReleases = async (scene: CaseNamespace, route: string): Promise<void> => {
@@ -70,7 +70,7 @@ const runStickyReleases = async (scene: CaseNamespace, route: string): Promise<v
   const before = await readRouteSpec();
   const expectRouteRestored = async ({ label }: ObservedRelease): Promise<void> => {
     const now = await readRouteSpec();
-    scene.claim(`the route is as it was after ${label}`, now === before, now);
+    scene.claim(`the route is restored after ${label}`, now === before, now);
   };
 
   const bad = await scene.release('fail50', inputs);
@@ -89,13 +89,13 @@ const runStickyReleases = async (scene: CaseNamespace, route: string): Promise<v
     );
   });
   scene.claim(
-    'the rollback releases all clients within 1 s',
+    'the rollback moves all clients to stable within 1 s of each other',
     leftEarly.length === 0,
     `${leftEarly.length} left earlier`,
   );
   expectAllServedByVersion(
     scene,
-    'stable serves everybody afterwards',
+    'stable serves every request after the rollback',
     await scene.samples(lastAt + 1, bad.run.endedAt),
     OLD_VERSION,
   );
@@ -131,7 +131,7 @@ export const STICKY_CASES: readonly RealNodeCase[] = [
   },
   {
     name: 'sticky-traefik',
-    title: "the same on a TraefikService, with Traefik's own cookie",
+    title: "`sticky: true` on a TraefikService, with Traefik's own cookie",
     app: 'express',
     loads: buildCookieLoads(`traefik.${STICKY_TRAEFIK_NAMESPACE}.svc.cluster.local.`),
     play: runStickyTraefikServiceCase,

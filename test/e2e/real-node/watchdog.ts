@@ -36,7 +36,7 @@ export const prepareWatchdogAccount = async (
   for (const yaml of extractYamlBlocks(summary)) await scene.kubectl(['apply', '-f', '-'], yaml);
   const plan = await scene.start('v2', { ...inputs, command: 'plan' }).done;
   const role = extractYamlBlocks(plan.summary).find((yaml) => yaml.includes('name: "canary-watchdog"'));
-  if (role === undefined) throw new Error(`the plan prints no Role for the watchdog: ${plan.summary}`);
+  if (role === undefined) throw new Error(`\`command: plan\` printed no Role for the watchdog: ${plan.summary}`);
   return role;
 };
 
@@ -82,5 +82,5 @@ export const runMissingWatchdogRoleCase = async (scene: CaseNamespace): Promise<
   expectReleaseOutcome(scene, release, 'rolled-back, watchdog-not-ready');
   const reason = release.run.outputs['reason'] ?? '';
   scene.claim('the reason names RBAC', reason.includes('lacks RBAC permissions to read the Lease'), reason);
-  expectAllServedByVersion(scene, 'no traffic shifts', release.samples, 'v1');
+  expectAllServedByVersion(scene, 'the canary gets no traffic', release.samples, 'v1');
 };

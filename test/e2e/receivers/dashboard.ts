@@ -43,7 +43,7 @@ export interface EvaluatedDashboard {
 const queryRange = async (query: string, [from, to]: TimeRange): Promise<Points> => {
   const body = new URLSearchParams({ query, start: String(from / 1000), end: String(to / 1000), step: '1' });
   const response = await fetch(`${PROMETHEUS_URL}/api/v1/query_range`, { method: 'POST', body });
-  if (!response.ok) throw new Error(`Prometheus refuses a query of a dashboard: ${await response.text()}`);
+  if (!response.ok) throw new Error(`Prometheus rejected a dashboard query: ${await response.text()}`);
   const { data } = (await response.json()) as { data: { result: { values: [number, string][] }[] } };
   return (data.result[0]?.values ?? []).map(([seconds, value]) => [seconds * 1000, Number(value)]);
 };

@@ -1,4 +1,4 @@
-# The pod life cycle that kwok plays in place of a kubelet.
+# The pod life cycle that kwok simulates instead of a kubelet.
 #
 #   scheduled -> pod-start    has an IP, ContainerCreating
 #             -> pod-ready    Running and Ready after farm/start-delay (default 500ms), or

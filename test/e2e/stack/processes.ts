@@ -109,7 +109,7 @@ export const createProcessSupervisor = (logs: string): ProcessSupervisor => {
     while (Date.now() < deadline) {
       const exitedProcess = processes.find(hasProcessExited);
       if (exitedProcess)
-        throw new Error(`${exitedProcess.name} ended; the end of its log:\n${readLogTail(exitedProcess.name)}`);
+        throw new Error(`${exitedProcess.name} exited; the end of its log:\n${readLogTail(exitedProcess.name)}`);
       try {
         if (await check()) return;
       } catch (error) {
@@ -117,7 +117,7 @@ export const createProcessSupervisor = (logs: string): ProcessSupervisor => {
       }
       await sleep(50);
     }
-    throw new Error(`${description} did not happen within ${timeoutMs / 1000} s ${lastError}`);
+    throw new Error(`timed out after ${timeoutMs / 1000} s waiting for ${description} ${lastError}`);
   };
   return {
     start: (name, command, args, env = {}) => {

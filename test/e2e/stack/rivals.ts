@@ -50,7 +50,7 @@ export type Rival = 'flagger' | 'argo-rollouts';
 export const startRivalController = async ({ processes, folders }: Stack, name: Rival): Promise<void> => {
   const [start, port] = name === 'flagger' ? [startFlagger, PORT.flagger] : [startArgoRollouts, PORT.argoHealth];
   if (!(name in processes.memory())) start(processes, folders);
-  await processes.until(`${name} healthy`, () => isEndpointOk(port, '/healthz'), 60_000);
+  await processes.until(`${name} to be healthy`, () => isEndpointOk(port, '/healthz'), 60_000);
 };
 
 /** Installs the CRDs of Flagger and Argo Rollouts, and starts both controllers. It is safe to call repeatedly. */

@@ -84,9 +84,9 @@ const createStackFolders = (): StackFolders => {
 const startControlPlane = async (processes: ProcessSupervisor, folders: StackFolders): Promise<TokensByUser> => {
   const tokens = writeKeysAndTokens(folders);
   startEtcd(processes, folders);
-  await processes.until('etcd healthy', () => isEndpointOk(PORT.etcd, '/health'));
+  await processes.until('etcd to be healthy', () => isEndpointOk(PORT.etcd, '/health'));
   startApiserver(processes, folders);
-  await processes.until('apiserver ready', isApiServerReady, 60_000);
+  await processes.until('the API server to be ready', isApiServerReady, 60_000);
   writeKubeconfigs(folders, tokens);
   startControllerManagerAndScheduler(processes, folders);
   startKwok(processes, folders);
@@ -117,10 +117,10 @@ const startDataPlane = async (
   await kubectl(['apply', '--server-side', '--field-manager=stack', '-f', '-'], JSON.stringify(list));
   startTraefik(processes, folders);
   await kubectl(['wait', '--for=condition=Ready', 'node', '--all', '--timeout=60s']);
-  await processes.until('traefik healthy', () => isEndpointOk(PORT.traefik, '/ping'));
+  await processes.until('Traefik to be healthy', () => isEndpointOk(PORT.traefik, '/ping'));
   await kubectl(['wait', '--for=condition=Programmed', 'gateway', 'canary-gateway', '--timeout=60s']);
-  await processes.until('farm serving', () => isEndpointOk(PORT.farmMetrics, '/metrics'));
-  await processes.until('prometheus ready', () => isEndpointOk(PORT.prometheus, '/-/ready'));
+  await processes.until('the pod farm to serve metrics', () => isEndpointOk(PORT.farmMetrics, '/metrics'));
+  await processes.until('Prometheus to be ready', () => isEndpointOk(PORT.prometheus, '/-/ready'));
 };
 
 export interface StackOptions {

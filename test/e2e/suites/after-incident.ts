@@ -63,13 +63,13 @@ const runAfterIncidentSuite = async (context: SuiteContext): Promise<void> => {
 
   expectRunStatus(context, await runRelease('2.0', '50', '5s'), 'promoted', 'completed', 0);
   // The sandbox's Traefik deletes the canary's series too. This wait times out if the real Traefik keeps them.
-  await context.kube.until("Traefik deletes the canary's series", async () => (await countCanarySeries()) === 0);
+  await context.kube.until("Traefik to delete the canary's series", async () => (await countCanarySeries()) === 0);
   const badRun = await runRelease(BAD_VERSION, '5, 50', '60s');
   const { versions } = await testCase.traffic.end();
 
   expectRunStatus(context, badRun, 'rolled-back', 'metric-failed', 1);
   const failed = versions[BAD_VERSION]?.non2xx ?? 0;
-  claims.claim(`the bad release costs at most ${MAX_FAILED_REQUESTS} requests`, failed <= MAX_FAILED_REQUESTS, failed);
+  claims.claim(`the bad release fails at most ${MAX_FAILED_REQUESTS} requests`, failed <= MAX_FAILED_REQUESTS, failed);
   const served = testCase.traffic.answers.filter(({ version }) => version === BAD_VERSION).length;
   expectReportCountsOnlyThisCanary(context, badRun, served, failed);
   await expectClusterRestored(context, testCase, ['HTTPRoute/checkout', 'Service/checkout']);
@@ -77,7 +77,7 @@ const runAfterIncidentSuite = async (context: SuiteContext): Promise<void> => {
 
 export const afterIncidentSuite: E2eSuite = {
   name: 'after-incident',
-  title: "after an incident on stable, Traefik's counters promote a good release and roll back the next, bad one",
+  title: "after an incident on stable, analysis of Traefik's metrics promotes a good release and rolls back a bad one",
   alone: false,
   run: runAfterIncidentSuite,
 };

@@ -56,8 +56,12 @@ const runBadRelease = async (context: SuiteContext, namespace: string): Promise<
   const report = await testCase.traffic.end();
 
   expectRunStatus(context, run, 'rolled-back', 'metric-failed', 1);
-  claims.claim('the failed metric is named', run.outputs['failed-metric'] === 'errors', run.outputs['failed-metric']);
-  claims.claim('users are back on stable', run.outputs['final-weight'] === '0', run.outputs['final-weight']);
+  claims.claim(
+    'the failed-metric output names the metric',
+    run.outputs['failed-metric'] === 'errors',
+    run.outputs['failed-metric'],
+  );
+  claims.claim('the final-weight output is 0', run.outputs['final-weight'] === '0', run.outputs['final-weight']);
   const stableFailures = listLostRequestsSince(testCase.traffic.answers, run.startedAt, '2.0-bad20');
   const hasOnlyCanaryFailed = stableFailures.length === 0 && report.notSent === 0;
   claims.claim('only the canary failed requests', hasOnlyCanaryFailed, { ...report.versions, ...report.errorCodes });
@@ -66,9 +70,9 @@ const runBadRelease = async (context: SuiteContext, namespace: string): Promise<
   // The counts must match exactly. A pod counts each request once, when it responds, and Prometheus scrapes it several
   // times before it is deleted.
   claims.claim(
-    'the report tells all the harm, and no more',
+    "the report's count of failed canary requests equals the count that clients saw",
     reportedFailures > 0 && reportedFailures === harmed,
-    `${reportedFailures} told, ${harmed} counted`,
+    `${reportedFailures} reported, ${harmed} seen by clients`,
   );
   await expectClusterRestored(context, testCase, ['HTTPRoute/checkout', 'Deployment/checkout', 'Service/checkout']);
 
@@ -76,18 +80,15 @@ const runBadRelease = async (context: SuiteContext, namespace: string): Promise<
   const rollbackWriteAt = findRollbackWriteTime(context, testCase.shop.user, verdictAt);
   const lastCanaryRequestAt = findLastRequestTime(testCase.traffic.answers, '2.0-bad20');
   const returnedAt = held.findLast(({ weight }) => weight > 0)?.to ?? 0;
-  claims.note(
-    'from the weight back at 0 to the last canary request',
-    `${Math.round(lastCanaryRequestAt - returnedAt)} ms`,
-  );
+  claims.note('time from weight 0 to the last canary request', `${Math.round(lastCanaryRequestAt - returnedAt)} ms`);
   const measurement = {
     wayBackMs: Math.round(rollbackWriteAt - verdictAt),
     lastAnswerMs: Math.round(lastCanaryRequestAt - verdictAt),
     harmed,
   };
   claims.figure({ kind: 'requests', sent: report.sent, lost: stableFailures.length + report.notSent });
-  claims.figure({ kind: 'latency', what: 'way back', ms: measurement.wayBackMs });
-  claims.figure({ kind: 'latency', what: 'traffic', ms: measurement.lastAnswerMs });
+  claims.figure({ kind: 'latency', what: 'verdict to rollback write', ms: measurement.wayBackMs });
+  claims.figure({ kind: 'latency', what: 'verdict to last canary request', ms: measurement.lastAnswerMs });
   return measurement;
 };
 
@@ -101,22 +102,19 @@ export const badSuite: E2eSuite = {
       measurements.push(await runBadRelease(context, `bad-${attempt}`));
 
     const { claims, full } = context;
-    claims.note('requests harmed', measurements.map(({ harmed }) => harmed).join(', '));
+    claims.note('failed canary requests in each release', measurements.map(({ harmed }) => harmed).join(', '));
     const rollbackLatencies = measurements.map(({ wayBackMs }) => wayBackMs);
     const trafficLatencies = measurements.map(({ lastAnswerMs }) => lastAnswerMs);
-    claims.note(
-      'from the verdict to the request that returns the traffic',
-      formatMedianAndRange(rollbackLatencies, 'ms'),
-    );
-    claims.note('from the verdict to the last canary request', formatMedianAndRange(trafficLatencies, 'ms'));
+    claims.note("time from the verdict to the rollback's route write", formatMedianAndRange(rollbackLatencies, 'ms'));
+    claims.note('time from the verdict to the last canary request', formatMedianAndRange(trafficLatencies, 'ms'));
     if (!full) return; // The short form has a single sample, which is too few for a median.
     claims.claim(
-      'the way back leaves within a second of the verdict',
+      `the median time from the verdict to the rollback's route write is at most ${MAX_ROLLBACK_LATENCY_MS} ms`,
       computeSampleMedian(rollbackLatencies) <= MAX_ROLLBACK_LATENCY_MS,
       formatMedianAndRange(rollbackLatencies, 'ms'),
     );
     claims.claim(
-      'so does the traffic',
+      `the median time from the verdict to the last canary request is at most ${MAX_ROLLBACK_LATENCY_MS} ms`,
       computeSampleMedian(trafficLatencies) <= MAX_ROLLBACK_LATENCY_MS,
       formatMedianAndRange(trafficLatencies, 'ms'),
     );

@@ -18,7 +18,7 @@ const runBlueGreenSuite = async (context: SuiteContext): Promise<void> => {
   for (let attempt = 0; attempt < REPETITIONS[full ? 'full' : 'short']; attempt += 1) {
     const blueGreenInputs = { ...inputs, strategy: 'blue-green', weights: '5', interval: '3s', 'keep-stable': '10m' };
     const action = startAction(blueGreenInputs, context.github.url);
-    await waitWhileActionRuns(context, action, 'the switch', async () => {
+    await waitWhileActionRuns(context, action, 'the switch of all traffic to the new version', async () => {
       const { weight, from } = weights.held().at(-1) ?? { weight: 0, from: 0 };
       return weight === 1 && Date.now() - from > ABORT_AFTER_SWITCH_MS;
     });
@@ -32,7 +32,7 @@ const runBlueGreenSuite = async (context: SuiteContext): Promise<void> => {
   }
   weights.stop();
   claims.claim(
-    'an abort after the switch has the old version back within a second',
+    "the median time from an abort to the new version's last response is under 1 s",
     computeSampleMedian(abortLatencies) < 1000,
     formatMedianAndRange(abortLatencies, 'ms'),
   );
@@ -41,7 +41,7 @@ const runBlueGreenSuite = async (context: SuiteContext): Promise<void> => {
 
 export const blueGreenSuite: E2eSuite = {
   name: 'blue-green',
-  title: 'everything moves at once, and is back on the old version within a second of an abort',
+  title: 'blue-green switches all traffic at once, and an abort returns it to the old version within a second',
   alone: false,
   run: runBlueGreenSuite,
 };

@@ -30,7 +30,7 @@ const runForceCancelCase = async (context: SuiteContext): Promise<number> => {
   const cancelledAt = Date.now();
   const mainRun = await action.cancel(SHORT_GRACE_PERIODS);
   const seconds = ((mainRun.endedAt - cancelledAt) / 1000).toFixed(1);
-  claims.note('main ended after the cancel', `${seconds} s, exit ${mainRun.exitCode}`);
+  claims.note('time from the cancel to the end of the main step', `${seconds} s, exit ${mainRun.exitCode}`);
   const postRun = await runPostStep(context, inputs, mainRun);
   weights.stop();
   const report = await opened.traffic.end();
@@ -38,10 +38,14 @@ const runForceCancelCase = async (context: SuiteContext): Promise<number> => {
     opened.traffic.answers.findLast(({ version }) => version === NEW_VERSION)?.sentAt ?? Number.NaN;
 
   const isKilled = mainRun.outputs['status'] === undefined;
-  claims.claim('main is killed before it could finish', isKilled, isKilled ? 'no status' : mainRun.outputs['status']);
+  claims.claim(
+    'the main step is killed before it sets a status',
+    isKilled,
+    isKilled ? 'no status' : mainRun.outputs['status'],
+  );
   expectRunStatus(context, postRun, 'aborted', 'cancelled', 1);
   claims.claim(
-    'users are back on stable',
+    "the canary's weight is back at 0",
     getCurrentWeight(weights) === 0,
     formatSharePercent(getCurrentWeight(weights)),
   );
@@ -62,25 +66,25 @@ const runKilledRunnerCase = async (context: SuiteContext): Promise<void> => {
   const killedAt = Date.now();
   const nextAction = startAction({ ...inputs, 'on-expired': 'rollback' }, context.github.url);
   const isTrafficOnStable = async (): Promise<boolean> => getCurrentWeight(weights) === 0;
-  await waitWhileActionRuns(context, nextAction, 'the way back', isTrafficOnStable);
+  await waitWhileActionRuns(context, nextAction, 'the rollback to weight 0', isTrafficOnStable);
   const returnedAt = weights.held().at(-1)?.from ?? 0;
   const run = await nextAction.done;
   weights.stop();
 
   const share = measureVersionShare(opened.traffic.answers, NEW_VERSION, killedAt, returnedAt - 1000);
   claims.claim(
-    'the canary keeps its 10 % meanwhile',
+    'the canary keeps 10% of the traffic until the next run starts the rollback',
     isShareWithinTolerance(share, 0.1),
     `${formatSharePercent(share.share)} of ${share.requests}`,
   );
   const weightHistory = weights.held().map(({ weight }) => Number(weight.toFixed(2)));
   const firstWeights = weightHistory.slice(0, weightHistory.indexOf(0.1) + 3);
   claims.claim(
-    'the dead rollout is rolled back before the next begins',
+    'the orphaned rollout is rolled back before the next rollout starts',
     firstWeights.join() === '0,0.1,0,0.1',
     weightHistory,
   );
-  claims.note('from the kill to the way back', `${((returnedAt - killedAt) / 1000).toFixed(1)} s`);
+  claims.note('time from the kill to the rollback', `${((returnedAt - killedAt) / 1000).toFixed(1)} s`);
   expectRunStatus(context, run, 'promoted', 'completed', 0);
   expectNoLostRequests(context, await opened.traffic.end());
   await expectStablePromoted(context, opened, 'checkout', NEW_VERSION_IMAGE);
@@ -95,34 +99,42 @@ const runLateCancelCase = async (context: SuiteContext): Promise<void> => {
   const path = `${apiPaths.deployments('late')}/checkout`;
   const isUpdated = async (): Promise<boolean> =>
     getStringAtPath(await kube.get(path), 'spec', 'template', 'spec', 'containers', 0, 'image') === NEW_VERSION_IMAGE;
-  await waitWhileActionRuns(context, action, 'the update of stable', isUpdated);
+  await waitWhileActionRuns(context, action, "stable's update to the new image", isUpdated);
   const mainRun = await action.cancel();
   expectRunStatus(context, mainRun, 'halted', 'cancelled', 1);
   const postRun = await runPostStep(context, inputs, mainRun);
   const isPostStepNoop = postRun.exitCode === 0 && postRun.outputs['status'] === undefined;
-  claims.claim('its post step leaves it so', isPostStepNoop, isPostStepNoop ? 'exit 0' : formatLogTail(postRun));
+  claims.claim(
+    'the post step leaves the halted rollout unchanged',
+    isPostStepNoop,
+    isPostStepNoop ? 'exit 0' : formatLogTail(postRun),
+  );
 
   const from = Date.now();
   await kube.until(
-    'two hundred answers',
+    '200 responses after the post step',
     async () => measureVersionShare(opened.traffic.answers, NEW_VERSION, from, from + 5000).requests > 200,
   );
   weights.stop();
   claims.claim(
-    'the route sends everything to the canary',
+    'the route sends all traffic to the canary',
     getCurrentWeight(weights) === 1,
     formatSharePercent(getCurrentWeight(weights)),
   );
   const { share, requests } = measureVersionShare(opened.traffic.answers, NEW_VERSION, from, from + 5000);
-  claims.claim('the new version answers everything', share === 1, `${formatSharePercent(share)} of ${requests}`);
+  claims.claim('the new version serves every request', share === 1, `${formatSharePercent(share)} of ${requests}`);
   const advice = /\*\*What to do\.\*\* (.*)/.exec(mainRun.summary)?.[1];
-  claims.claim('a person is told what to do', advice?.includes('canary') ?? false, advice ?? mainRun.summary);
+  claims.claim(
+    'the report\'s "What to do" advice mentions the canary',
+    advice?.includes('canary') ?? false,
+    advice ?? mainRun.summary,
+  );
   expectNoLostRequests(context, await opened.traffic.end());
 };
 
 export const cancelSuite: E2eSuite = {
   name: 'cancel',
-  title: 'cancelled, killed, or cancelled too late: users lose nothing, and the next run cleans up',
+  title: 'no request is lost when a run is cancelled, killed, or cancelled during the promotion',
   alone: false,
   releases: 3,
   run: async (context) => {
@@ -130,7 +142,7 @@ export const cancelSuite: E2eSuite = {
       runKilledRunnerCase(context),
       runLateCancelCase(context),
       runForceCancelCase(context).then((ms) =>
-        context.claims.note('from the cancel to the last canary request', `${ms} ms`),
+        context.claims.note('time from the cancel to the last canary request', `${ms} ms`),
       ),
     ]);
   },

@@ -91,24 +91,33 @@ const runPauseResumePromoteCase = async (context: SuiteContext): Promise<void> =
   for (let index = 0; index < (context.full ? SAMPLE_COUNT : 2); index += 1) {
     const sentAt = Date.now();
     await annotateStateWithCommand(context.kube, 'steered', index % 2 === 0 ? 'pause' : 'resume');
-    await waitWhileActionRuns(context, action, 'the command', async () => commandWatch.seen.length > index);
+    await waitWhileActionRuns(
+      context,
+      action,
+      'the command to appear in the saved state',
+      async () => commandWatch.seen.length > index,
+    );
     const ms = (commandWatch.seen[index]?.at ?? Number.NaN) - sentAt;
     latencies.push(ms);
     claims.figure({ kind: 'latency', what: 'command', ms });
-    await waitWhileActionRuns(context, action, 'the acknowledgement', async () => {
+    await waitWhileActionRuns(context, action, 'the removal of the command annotation', async () => {
       const object = await context.kube.get(getStateConfigMapPath('steered'));
       return getValueAtPath(object, 'metadata', 'annotations', COMMAND_ANNOTATION_KEY) === undefined;
     });
   }
   commandWatch.stop();
-  expectMedianLatencyWithinLimit(context, 'a command by kubectl is acted on within two seconds', latencies);
+  expectMedianLatencyWithinLimit(
+    context,
+    `time from a kubectl command until the rollout acts on it (limit for the median: ${MAX_COMMAND_LATENCY_MS} ms)`,
+    latencies,
+  );
   const promoteRun = await runCommandJob(context, release, 'promote');
   expectRunStatus(context, promoteRun, 'accepted', 'handed-over', 0);
   const run = await action.done;
   weights.stop();
   expectRunStatus(context, run, 'promoted', 'completed', 0);
   const held = weights.held().map(({ weight }) => Number(weight.toFixed(2)));
-  claims.claim('the step that was left is skipped', !held.includes(0.5), held);
+  claims.claim('promote skips the remaining 50% step', !held.includes(0.5), held);
   expectNoLostRequests(context, await opened.traffic.end());
   await expectStablePromoted(context, opened, 'checkout', NEW_VERSION_IMAGE);
   await expectClusterRestored(context, opened, UNCHANGED_AFTER_PROMOTION);
@@ -143,7 +152,7 @@ const runRepeatedAbortsCase = async (context: SuiteContext): Promise<void> => {
   const latencies = await Promise.all(Array.from({ length: SAMPLE_COUNT }, runAbort));
   expectMedianLatencyWithinLimit(
     context,
-    'an abort by kubectl keeps users from the canary within two seconds',
+    `time from a kubectl abort to the last canary request (limit for the median: ${MAX_COMMAND_LATENCY_MS} ms)`,
     latencies,
   );
 };
@@ -156,13 +165,13 @@ const runUntilWeightCase = async (context: SuiteContext): Promise<void> => {
   const firstRun = await runActionOnStack(context, { ...inputs, until: '10' });
   expectRunStatus(context, firstRun, 'paused', 'paused', 0);
   claims.claim(
-    'the weight stays',
+    "the canary's weight stays at 10% after the first job",
     Math.abs(getCurrentWeight(weights) - 0.1) < 0.0005,
     formatSharePercent(getCurrentWeight(weights)),
   );
   const statusRun = await runCommandJob(context, release, 'status');
   claims.claim(
-    'status lists it',
+    'the status command lists the paused rollout',
     getArrayAtPath(statusRun.result, 'rollouts').length === 1,
     getValueAtPath(statusRun.result, 'rollouts'),
   );
@@ -175,7 +184,7 @@ const runUntilWeightCase = async (context: SuiteContext): Promise<void> => {
     .slice(from)
     .map(({ weight }) => Number(weight.toFixed(2)));
   claims.claim(
-    'what was passed is not repeated',
+    'resume does not repeat the finished 10% step',
     laterWeights.every((weight) => weight !== 0.1),
     laterWeights,
   );
@@ -209,7 +218,8 @@ const runExternalDeployCase = async (context: SuiteContext): Promise<void> => {
 
 export const commandsSuite: E2eSuite = {
   name: 'commands',
-  title: 'pause, resume, promote and abort from outside, and rollouts that wait between two jobs',
+  title:
+    'pause, resume, promote and abort commands control a running rollout, and a paused rollout resumes in a later job',
   alone: 'full',
   run: async (context) => {
     if (!context.full) return runPauseResumePromoteCase(context);

@@ -27,13 +27,13 @@ const runConformanceTests = async (folder: string, connection: object): Promise<
   const vitestOutput = await promisify(execFile)(process.execPath, [VITEST_PATH, ...args, ...output], { env }).catch(
     String,
   );
-  if (!fs.existsSync(files.report)) throw new Error(`vitest gave no report: ${JSON.stringify(vitestOutput)}`);
+  if (!fs.existsSync(files.report)) throw new Error(`vitest wrote no report: ${JSON.stringify(vitestOutput)}`);
   return JSON.parse(fs.readFileSync(files.report, 'utf8'));
 };
 
 export const conformanceSuite: E2eSuite = {
   name: 'conformance',
-  title: 'API server and metrics store keep the rules that the sandbox keeps',
+  title: 'the real API server and Prometheus pass the same conformance tests as the sandbox',
   alone: false,
   run: async (context) => {
     const { claims, stack } = context;
@@ -55,9 +55,9 @@ export const conformanceSuite: E2eSuite = {
       );
     const passedCount = tests.length - failedTests.length;
     claims.claim(
-      'the real ones keep the rules',
+      'the real API server and Prometheus pass every conformance test',
       failedTests.length === 0 && passedCount > 0,
-      `${passedCount} of ${tests.length} rules`,
+      `${passedCount} of ${tests.length} tests`,
     );
   },
 };

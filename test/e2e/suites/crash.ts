@@ -103,7 +103,7 @@ const discoverCrashPoints = async (
   const { run, proxy } = await runUndisturbedScenario(context, `crash-${scenario.name}`, scenario);
   const actualStatus = run.outputs['status'];
   context.claims.claim(
-    `undisturbed, the ${scenario.name} release ends as ${status}`,
+    `without a crash, the ${scenario.name} release ends as ${status}`,
     actualStatus === status,
     actualStatus,
   );
@@ -125,7 +125,7 @@ const planFullFormCrashes = async (
     ...planRollbackCrashes(cancelled, recoveries, 1),
   ];
   const places = new Set(entries.map(({ place }) => place.name)).size;
-  context.claims.claim('there are at least 40 points', places >= 40, `${places} points, ${entries.length} cases`);
+  context.claims.claim('there are at least 40 crash points', places >= 40, `${places} points, ${entries.length} cases`);
   return entries;
 };
 
@@ -178,9 +178,9 @@ const listRecoveryProblems = (row: CrashResult, recovery: RecoveryMethod): reado
   const expectedImage = getExpectedStableImage(row, recovery);
   return [
     row.trouble === null ? '' : row.trouble,
-    row.left.length === 0 ? '' : `left: ${row.left.join(', ')}`,
-    row.isReached && row.finalWeight !== 0 ? `the canary has ${formatSharePercent(row.finalWeight)}` : '',
-    expectedImage === null || row.stable === expectedImage || !row.isReached ? '' : `stable is ${row.stable}`,
+    row.left.length === 0 ? '' : `leftover objects: ${row.left.join(', ')}`,
+    row.isReached && row.finalWeight !== 0 ? `the canary still has weight ${formatSharePercent(row.finalWeight)}` : '',
+    expectedImage === null || row.stable === expectedImage || !row.isReached ? '' : `stable runs ${row.stable}`,
   ].filter((text) => text !== '');
 };
 
@@ -195,16 +195,16 @@ const formatDurationSpread = (ms: readonly number[]): string =>
 const formatPercentCell = (share: number): string => (Number.isNaN(share) ? '–' : formatSharePercent(share));
 
 const TABLE_HEADER = [
-  'killed at',
-  'net',
-  'at kill',
-  'at end',
-  'left',
+  'crash point',
+  'recovered by',
+  'weight at kill',
+  'final weight',
+  'leftovers',
   'lost',
-  'by the canary',
-  'safe after',
-  'clean after',
-  'said',
+  'failed by canary',
+  'split ended after',
+  'cleaned up after',
+  'outcome',
 ];
 
 const formatCrashRow = (row: CrashResult): readonly string[] => [
@@ -239,7 +239,7 @@ const runPlannedCrashes = async (
       const row = await runCrashCase(context, namespace, { ...entry, scenario, gate });
       cases.push({ ...entry, turn, row });
       const problems = listRecoveryProblems(row, entry.net);
-      if (cases.length % 10 === 0) context.claims.note('so far', `${cases.length} of ${entries.length} cases`);
+      if (cases.length % 10 === 0) context.claims.note('progress', `${cases.length} of ${entries.length} cases`);
       if (problems.length > 0 || row.lost > 0)
         context.claims.note(
           `${namespace}, ${row.place.name}, ${row.net}`,
@@ -256,7 +256,7 @@ const expectAllCrashesRecovered = ({ claims }: SuiteContext, cases: readonly Fin
   const isStuck = ({ row, net }: FinishedCrash): boolean => listRecoveryProblems(row, net).length > 0;
   const stuck = cases.filter(isStuck).map(({ row }) => `${row.place.name}, ${row.net}`);
   claims.claim(
-    'every rollout ends whole and leaves nothing: none is stuck',
+    'every killed rollout is recovered, and leaves no objects behind',
     stuck.length === 0,
     stuck.length === 0 ? `${cases.length} cases` : stuck,
   );
@@ -264,7 +264,7 @@ const expectAllCrashesRecovered = ({ claims }: SuiteContext, cases: readonly Fin
   const lost = rows.reduce((sum, row) => sum + row.lost, 0);
   claims.figure({ kind: 'requests', sent, lost });
   claims.claim(
-    'no request is lost: never is there traffic for an arm that is not ready',
+    'no request is lost, so traffic never goes to a version that is not ready',
     lost === 0,
     `${lost} of ${sent}`,
   );
@@ -272,11 +272,11 @@ const expectAllCrashesRecovered = ({ claims }: SuiteContext, cases: readonly Fin
     const recoveryRows = rows.filter((row) => row.net === recovery && row.isReached);
     const splitDurations = recoveryRows.filter(({ safeMs }) => safeMs > 0).map(({ safeMs }) => safeMs);
     claims.note(
-      `${recovery}: from the kill to all traffic on one version, where it was split`,
+      `${recovery}: time from the kill until one version has all traffic, if it was split`,
       formatDurationSpread(splitDurations),
     );
     claims.note(
-      `${recovery}: from the kill to clean`,
+      `${recovery}: time from the kill to the end of cleanup`,
       formatDurationSpread(recoveryRows.map(({ cleanMs }) => cleanMs)),
     );
   }
@@ -284,7 +284,8 @@ const expectAllCrashesRecovered = ({ claims }: SuiteContext, cases: readonly Fin
 
 export const crashSuite: E2eSuite = {
   name: 'crash',
-  title: 'killed at any moment: each net brings the rollout to safety, and nobody loses a request',
+  title:
+    'after the runner is killed at any write, a sweep, the next run or the watchdog recovers without losing requests',
   alone: 'full',
   releases: 4,
   run: async (context) => {

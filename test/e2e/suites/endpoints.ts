@@ -88,7 +88,10 @@ const registerMetricsAdapter = async ({ kube }: SuiteContext, port: number): Pro
       versionPriority: 100,
     },
   });
-  await kube.until('the adapter', async () => (await kube.call('GET', EXTERNAL_METRICS_PATH)).status === 200);
+  await kube.until(
+    'the External Metrics adapter',
+    async () => (await kube.call('GET', EXTERNAL_METRICS_PATH)).status === 200,
+  );
 };
 
 const WEB_METRICS =
@@ -129,10 +132,7 @@ const runGoodAndBadReleases = async (context: SuiteContext, name: string, source
     if (isGood) expectRunStatus(context, run, 'promoted', 'completed', 0);
     else expectRunStatus(context, run, 'rolled-back', 'metric-failed', 1);
     weights.stop();
-    context.claims.note(
-      `${name}, ${version}: requests that failed`,
-      String(countLostRequests(await opened.traffic.end())),
-    );
+    context.claims.note(`${name}, ${version}: failed requests`, String(countLostRequests(await opened.traffic.end())));
   });
   await Promise.all(runs);
 };
@@ -140,7 +140,7 @@ const runGoodAndBadReleases = async (context: SuiteContext, name: string, source
 export const endpointsSuite: E2eSuite = {
   name: 'endpoints',
   title:
-    'a web endpoint and the External Metrics API promote a good release, and roll back those that fail 5 % and 50 %',
+    'analysis with a web endpoint or the External Metrics API promotes a good release, and rolls back 5% and 50% errors',
   // The suite runs alone, because an APIService affects the whole cluster.
   alone: true,
   run: async (context) => {

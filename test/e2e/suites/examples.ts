@@ -49,7 +49,11 @@ const expectKubeconfigHasRoles = async ({ stack, claims }: SuiteContext, { name,
     missing.push(...expectedResources.filter((resource) => !grantedResources.includes(resource)));
   }
   const measured = missing.length === 0 ? `${rules.length} rules` : missing;
-  claims.claim(`${name}: the kubeconfig from kubeconfig.sh has its Roles`, missing.length === 0, measured);
+  claims.claim(
+    `${name}: the kubeconfig from kubeconfig.sh has the permissions of the example's Roles`,
+    missing.length === 0,
+    measured,
+  );
 };
 
 export const examplesSuite: E2eSuite = {

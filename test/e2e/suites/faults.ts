@@ -42,12 +42,12 @@ const selectFaultCases = ({ seed, full }: SuiteContext): readonly FaultCase[] =>
 
 const printFailureDiagnostics = (faultCase: FaultCase, result: TrialResult): void => {
   console.log(formatTrialDiagnostics(result));
-  console.log(`      this one alone: CANARY_FAULT="${formatFaultCaseName(faultCase)}" npm run e2e -- faults`);
+  console.log(`      to run only this case: CANARY_FAULT="${formatFaultCaseName(faultCase)}" npm run e2e -- faults`);
 };
 
 export const faultsSuite: E2eSuite = {
   name: 'faults',
-  title: 'an API server or a metrics store in trouble, at each moment of a rollout: users lose nothing',
+  title: 'no request is lost when the API server or the metrics provider fails in any phase of a rollout',
   alone: 'full',
   releases: 4,
   run: async (context) => {

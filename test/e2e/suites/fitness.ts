@@ -18,7 +18,7 @@ import { PORT } from '../stack/settings.ts';
 const updateTemplateAndWait = async (context: SuiteContext, namespace: string, template: object): Promise<void> => {
   const path = `${apiPaths.deployments(namespace)}/checkout`;
   const { metadata } = await context.kube.merge(path, { spec: { template } });
-  await context.kube.until('the update', async () => {
+  await context.kube.until('the rolling update to finish', async () => {
     const { status } = await context.kube.get(path);
     const generation = getNumberAtPath(metadata, 'generation');
     const counts = ['observedGeneration', 'updatedReplicas', 'readyReplicas', 'replicas'].map((key) =>
@@ -43,7 +43,7 @@ const expectStackDetectsLostRequests = async (context: SuiteContext): Promise<vo
   expectNoLostRequests(
     context,
     await drainingCase.traffic.end(),
-    'a rolling update of an app that drains loses nothing',
+    'a rolling update loses no requests if the app drains',
   );
 
   const abruptStopTraffic = startUserTraffic({
@@ -54,7 +54,7 @@ const expectStackDetectsLostRequests = async (context: SuiteContext): Promise<vo
   await updateTemplateAndWait(context, namespace, { metadata: { annotations: { 'farm/drain': null } } });
   const report = await abruptStopTraffic.end();
   context.claims.claim(
-    'one of an app that stops at once loses some',
+    'a rolling update loses requests if the app stops without draining',
     countLostRequests(report) > 0,
     formatLostRequests(report),
   );
@@ -80,7 +80,7 @@ const expectFailuresFollowSeed = async (context: SuiteContext): Promise<void> =>
   });
   const failures = codes.filter((code) => code === 500).length;
   context.claims.claim(
-    'failures follow the seed',
+    'the seed predicts which requests a pod fails',
     codes.join() === predictedCodes.join(),
     `${failures} of ${codes.length} failed`,
   );
@@ -88,7 +88,7 @@ const expectFailuresFollowSeed = async (context: SuiteContext): Promise<void> =>
 
 export const fitnessSuite: E2eSuite = {
   name: 'fitness',
-  title: 'the stack itself: losses show, failures follow the seed',
+  title: 'the test stack itself detects lost requests, and its failures are reproducible from the seed',
   alone: false,
   releases: 2,
   run: async (context) => {

@@ -34,7 +34,7 @@ const runRouteRevertedCase = async (context: SuiteContext, stage: RevertStage): 
     interval: '60s',
   };
   const action = startAction(inputs, context.github.url);
-  await waitWhileActionRuns(context, action, `the ${stage}`, async () => {
+  await waitWhileActionRuns(context, action, `the ${stage} stage`, async () => {
     if (stage === 'settle') return getArrayAtPath(await kube.get(path), 'spec', 'rules', 0, 'backendRefs').length === 2;
     const held = weights.held().at(-1);
     return held !== undefined && held.weight > 0 && Date.now() - held.from > 3000;
@@ -46,21 +46,24 @@ const runRouteRevertedCase = async (context: SuiteContext, stage: RevertStage): 
   weights.stop();
   const report = await opened.traffic.end();
 
-  claims.claim('the tool may revert the route', status === 200, status);
+  claims.claim('the simulated Argo CD patch reverts the route', status === 200, status);
   expectRunStatus(context, run, 'rolled-back', 'route-changed', 1);
   const reason = run.outputs['reason'] ?? '';
-  claims.claim('it says who did', reason.startsWith('The route was changed by Argo CD'), reason);
-  claims.note('from the revert to the end of the run', `${((run.endedAt - revertedAt) / 1000).toFixed(1)} s`);
+  claims.claim(
+    'the reason output names Argo CD as the tool that changed the route',
+    reason.startsWith('The route was changed by Argo CD'),
+    reason,
+  );
+  claims.note('time from the revert to the end of the run', `${((run.endedAt - revertedAt) / 1000).toFixed(1)} s`);
   const canaryResponseCount = opened.traffic.answers.filter(({ version }) => version === NEW_VERSION_TAG).length;
-  if (stage === 'settle')
-    claims.claim('no user ever reached the canary', canaryResponseCount === 0, canaryResponseCount);
+  if (stage === 'settle') claims.claim('no request reached the canary', canaryResponseCount === 0, canaryResponseCount);
   expectNoLostRequests(context, report);
   await expectClusterRestored(context, opened, ['HTTPRoute/checkout', 'Deployment/checkout', 'Service/checkout']);
 };
 
 export const gitopsSuite: E2eSuite = {
   name: 'gitops',
-  title: 'a GitOps tool that reverts the route is found out, named, and left its way',
+  title: 'when a GitOps tool reverts the route, the action rolls back and names the tool',
   alone: false,
   run: async (context) => {
     await Promise.all([

@@ -31,7 +31,7 @@ const grantPlannedRole = async (
 ): Promise<E2eCase['shop']> => {
   const plan = await runActionOnStack(context, { ...inputs, command: 'plan' });
   const permissions = parsePrintedPermissions(plan.summary);
-  if (permissions.length === 0) throw new Error(`plan prints no Role: ${formatLogTail(plan)}`);
+  if (permissions.length === 0) throw new Error(`\`command: plan\` printed no Role: ${formatLogTail(plan)}`);
   const kubeconfig = await createAccountWithPermissions(context, shop.namespace, 'least', permissions);
   return { ...shop, kubeconfig, user: `system:serviceaccount:${shop.namespace}:least` };
 };
@@ -64,13 +64,13 @@ const expectApiRequestsWithinBudget = (
   const events = readAuditEvents(stack.auditLog, user);
   const forbiddenRequests = events.filter(({ status }) => status === 403).map(({ verb, uri }) => `${verb} ${uri}`);
   claims.claim(
-    'the Role that plan printed is enough',
+    'with the Role that `plan` printed, no API request is forbidden',
     forbiddenRequests.length === 0 && events.length > 0,
     forbiddenRequests,
   );
   const rate = computeApiRequestsPerMinute(events, held, run);
   claims.claim(
-    `at most ${MAX_API_REQUESTS_PER_MINUTE} API requests a minute in a step`,
+    `at most ${MAX_API_REQUESTS_PER_MINUTE} API requests a minute during a step`,
     rate <= MAX_API_REQUESTS_PER_MINUTE,
     rate,
   );
@@ -100,10 +100,14 @@ const runGoodRelease = async (context: SuiteContext, namespace: string): Promise
   expectRunStatus(context, run, 'promoted', 'completed', 0);
   const finalWeight = run.outputs['final-weight'];
   const steps = getArrayAtPath(run.result, 'steps').map((step) => getNumberAtPath(step, 'weight'));
-  context.claims.claim('the outputs tell it', finalWeight === '100' && steps.join() === WEIGHTS.join(), {
-    final: finalWeight,
-    steps,
-  });
+  context.claims.claim(
+    "the outputs report a final weight of 100, and every step's weight",
+    finalWeight === '100' && steps.join() === WEIGHTS.join(),
+    {
+      final: finalWeight,
+      steps,
+    },
+  );
   expectNoLostRequests(context, report);
   expectTrafficSplits(
     context,
@@ -120,7 +124,8 @@ const runGoodRelease = async (context: SuiteContext, namespace: string): Promise
 
 export const goodSuite: E2eSuite = {
   name: 'good',
-  title: 'a good release under 200 requests a second loses nothing, needs no more than it says, and leaves nothing',
+  title:
+    'a good release under load loses no requests, needs only the Role that `plan` prints, and leaves no objects behind',
   alone: false,
   releases: 2,
   run: async (context) => {

@@ -81,12 +81,17 @@ const releaseCutOffResponses = async (context: SuiteContext): Promise<void> => {
 
   expectRunStatus(context, run, 'rolled-back', 'metric-failed', 1);
   const metric = run.outputs['failed-metric'];
-  context.claims.claim('cut-off responses fail `load: errors`', metric === 'load: errors', run.outputs['reason']);
+  context.claims.claim(
+    'truncated responses fail the `load: errors` metric',
+    metric === 'load: errors',
+    run.outputs['reason'],
+  );
 };
 
 export const harmSuite: E2eSuite = {
   name: 'harm',
-  title: 'a chart with its route loses no request on real Helm, and `load` counts cut-off responses',
+  title:
+    'a real Helm release with its route in the chart loses no requests, and `load` counts truncated responses as errors',
   alone: false,
   releases: 3,
   needsHelm: true,

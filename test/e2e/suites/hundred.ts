@@ -59,7 +59,7 @@ const computeRequestGaps = (events: readonly AuditEvent[]): readonly number[] =>
 const formatPercentiles = (values: readonly number[]): string => {
   const sorted = values.toSorted((a, b) => a - b);
   const percentile = (share: number): string | undefined => sorted[Math.ceil(share * sorted.length) - 1]?.toFixed(1);
-  return `median ${percentile(0.5)}, 99th percentile ${percentile(0.99)}, most ${percentile(1)}, of ${sorted.length}`;
+  return `median ${percentile(0.5)}, p99 ${percentile(0.99)}, max ${percentile(1)} (${sorted.length} samples)`;
 };
 
 const expectRolloutsWithinLimits = (
@@ -72,19 +72,23 @@ const expectRolloutsWithinLimits = (
   const [starts, ends] = [readStepTimes('startedAt'), readStepTimes('endedAt')];
   const [from, to] = [Math.max(...ends) - STEP_INTERVAL_S * 1000, Math.min(...ends)];
   const seconds = (to - from) / 1000;
-  claims.claim('all hold their weight at the same time', seconds >= 30, `for ${seconds.toFixed(0)} s`);
+  claims.claim(
+    'all rollouts hold their weight together for at least 30 s',
+    seconds >= 30,
+    `for ${seconds.toFixed(0)} s`,
+  );
   const eventsWhileHolding = events.filter(({ at }) => at >= from && at < to);
   const rates = [...Map.groupBy(eventsWhileHolding, ({ userAgent }) => userAgent).values()].map(
     (runEvents) => (runEvents.length * 60) / seconds,
   );
   claims.claim(
-    'each asks less than 60 times a minute then',
+    'each rollout makes fewer than 60 API requests a minute while all hold their weight',
     rates.length === runs.length && Math.max(...rates) < 60,
     formatPercentiles(rates),
   );
   claims.note(
-    'requests',
-    `${events.length} in all, ${(eventsWhileHolding.length / seconds).toFixed(0)} a second while all hold`,
+    'API requests',
+    `${events.length} in total, ${(eventsWhileHolding.length / seconds).toFixed(0)} a second while all rollouts hold their weight`,
   );
   // Requests for pod logs always fail, because the stack has no kubelet.
   const failedRequests = events.filter(
@@ -94,7 +98,7 @@ const expectRolloutsWithinLimits = (
     ...Map.groupBy(failedRequests, (event) => `${event.status} ${event.verb} ${event.subresource || event.resource}`),
   ];
   claims.claim(
-    'none is throttled or fails',
+    'no API request gets a 429 or a 5xx',
     failedRequests.length === 0,
     kinds.map(([kind, kindEvents]) => `${kindEvents.length} of ${kind}`),
   );
@@ -102,12 +106,12 @@ const expectRolloutsWithinLimits = (
     events.filter(({ resource, verb, status }) => resource === 'leases' && verb !== 'get' && status < 300),
   );
   claims.claim(
-    'no lock runs out; seconds between its writes',
+    'no Lease expires (seconds between renewals)',
     renewalGaps.length > 0 && Math.max(...renewalGaps) < LEASE_DURATION_S,
     formatPercentiles(renewalGaps),
   );
   claims.note(
-    'seconds between two looks',
+    'seconds between two polls of the route',
     formatPercentiles(
       computeRequestGaps(
         eventsWhileHolding.filter(({ resource, verb }) => resource === 'httproutes' && verb === 'get'),
@@ -116,7 +120,7 @@ const expectRolloutsWithinLimits = (
   );
   const overruns = ends.map((end, index) => (end - (starts[index] ?? 0)) / 1000 - STEP_INTERVAL_S);
   claims.claim(
-    'no step is cut short; seconds beyond its interval',
+    'no step ends early (seconds beyond its interval)',
     Math.min(...overruns) >= 0,
     formatPercentiles(overruns),
   );
@@ -138,25 +142,26 @@ const runHundredSuite = async (context: SuiteContext): Promise<void> => {
       sleep(index * START_INTERVAL_MS).then(() => runActionInSharedSession(context, buildAppInputs(shop, name))),
     ),
   );
-  expectNoLostRequests(context, await traffic.end(), 'no request to the one with users is lost');
+  expectNoLostRequests(context, await traffic.end(), 'the one app with traffic loses no requests');
   const failureReasons = runs
     .filter(({ outputs }) => outputs['status'] !== 'promoted')
     .map(({ outputs }) => outputs['reason']);
   const updated = (await kube.list(apiPaths.deployments(NAMESPACE))).filter((stable) =>
     getStringAtPath(stable, 'spec', 'template', 'spec', 'containers', 0, 'image').endsWith(':2.0'),
   );
-  claims.claim('all are promoted', failureReasons.length === 0 && updated.length === APPS.length, [
+  claims.claim('every rollout is promoted', failureReasons.length === 0 && updated.length === APPS.length, [
     updated.length,
     ...failureReasons,
   ]);
   expectRolloutsWithinLimits(context, runs, readAuditEvents(stack.auditLog, shop.user));
-  claims.note('load of the machine over five minutes', loadavg()[1]);
+  claims.note("the machine's 5-minute load average", loadavg()[1]);
   await expectNoLeftoverObjects(context, shop, before, NAMESPACE);
 };
 
 export const hundredSuite: E2eSuite = {
   name: 'hundred',
-  title: '100 rollouts at once against one API server, a process each: requests, locks, and looks on time',
+  title:
+    '100 concurrent rollouts against one API server stay within the request budget, and renew their Leases on time',
   alone: true,
   isOnlyByName: true,
   run: runHundredSuite,

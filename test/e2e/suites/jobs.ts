@@ -68,7 +68,7 @@ const runPassingJobCase = async (context: SuiteContext, release: PreparedRelease
   expectRunStatus(context, run, 'promoted', 'completed', 0);
   const states = getArrayAtPath(run.result, 'workflows').map((check) => getStringAtPath(check, 'state'));
   context.claims.claim(
-    'three Jobs passed, with the Role of the plan',
+    'three Jobs pass, with only the Role that `plan` prints',
     states.join() === 'passed,passed,passed',
     states,
   );
@@ -92,7 +92,7 @@ const runFailingJobCase = async (context: SuiteContext, release: PreparedRelease
   const run = await action.done;
   expectRunStatus(context, run, 'rolled-back', 'check-failed', 1);
   const { reason = '' } = run.outputs;
-  context.claims.claim('the exit code is told', reason.includes('exit code 22'), reason);
+  context.claims.claim("the reason output has the Job's exit code", reason.includes('exit code 22'), reason);
   await expectClusterRestored(context, release.opened, APP_OBJECT_NAMES);
 };
 
@@ -101,7 +101,7 @@ const runKilledDuringJobCase = async (context: SuiteContext, release: PreparedRe
   action.kill('SIGKILL');
   await action.done;
   const leftoverCount = await countJobsAndPods(context, release);
-  context.claims.claim('a kill leaves the Job and its pod', leftoverCount === 2, leftoverCount);
+  context.claims.claim('the Job and its pod remain after the action is killed', leftoverCount === 2, leftoverCount);
   const { namespace } = release.opened.shop;
   const kubeconfig = await applyQuickStartAccount(context, namespace);
   expectRunStatus(
@@ -115,7 +115,8 @@ const runKilledDuringJobCase = async (context: SuiteContext, release: PreparedRe
 
 export const jobsSuite: E2eSuite = {
   name: 'jobs',
-  title: 'a Job in `checks` decides, and is gone afterwards: also after a kill, by a sweep without rights on Jobs',
+  title:
+    'a Job in `checks` gates the rollout and is then deleted; after a kill, a sweep needs no Job permissions to delete it',
   alone: false,
   releases: 3,
   run: async (context) => {
@@ -128,10 +129,10 @@ export const jobsSuite: E2eSuite = {
       await runCase(context, release);
       release.weights.stop();
       await context.kube.until(
-        `the end of the Jobs of job-${name}`,
+        `the deletion of the Jobs in job-${name}`,
         async () => (await countJobsAndPods(context, release)) === 0,
       );
-      context.claims.note(`Jobs and pods left of job-${name}`, String(await countJobsAndPods(context, release)));
+      context.claims.note(`Jobs and pods left in job-${name}`, String(await countJobsAndPods(context, release)));
       expectNoLostRequests(context, await release.opened.traffic.end());
     });
     await Promise.all(cases);

@@ -56,18 +56,32 @@ interface AnalysisCase {
 const ANALYSIS_CASES: readonly AnalysisCase[] = [
   {
     name: 'worst',
-    what: 'fails 50 % more',
+    what: 'fails an extra 50% of requests',
     version: '2.0-bad50',
     incident: false,
     verdict: 'rolled-back',
     short: true,
   },
-  { name: 'bad', what: 'fails 5 % more', version: '2.0-bad5', incident: false, verdict: 'rolled-back', short: true },
-  { name: 'worse', what: 'fails 1 % more', version: '2.0-bad1', incident: false, verdict: null, short: false },
+  {
+    name: 'bad',
+    what: 'fails an extra 5% of requests',
+    version: '2.0-bad5',
+    incident: false,
+    verdict: 'rolled-back',
+    short: true,
+  },
+  {
+    name: 'worse',
+    what: 'fails an extra 1% of requests',
+    version: '2.0-bad1',
+    incident: false,
+    verdict: null,
+    short: false,
+  },
   { name: 'good', what: 'as good as stable', version: '2.0', incident: false, verdict: 'promoted', short: false },
   {
     name: 'incident',
-    what: 'as good, both fail 8x for 30 s',
+    what: 'as good as stable; both error rates rise 8x for 30 s',
     version: '2.0',
     incident: true,
     verdict: 'promoted',
@@ -122,7 +136,7 @@ const runReleaseWithOptionalIncident = async (
   const hasUsers = (): boolean => weights.held().some(({ weight }) => weight >= INCIDENT_START_WEIGHT);
   while (!isOver && !hasUsers()) await sleep(50);
   weights.stop();
-  context.claims.claim('the incident comes while both versions have users', !isOver, namespace);
+  context.claims.claim('the incident starts while both versions have traffic', !isOver, namespace);
   await Promise.all([simulateIncident(namespace, INCIDENT.factor, INCIDENT.ms), ended]);
   return ended;
 };
@@ -165,13 +179,13 @@ const runAnalysisCase = async (
   const { answers } = opened.traffic;
   const lost = listRequestsLostInTransit(answers);
   claims.figure({ kind: 'requests', sent, lost: lost.length + notSent });
-  claims.claim('nothing is lost but what the app fails', lost.length + notSent === 0, lost.slice(0, 3));
+  claims.claim("no request fails except with the app's own 500s", lost.length + notSent === 0, lost.slice(0, 3));
   const harm = measureCanaryHarm(answers, release.version);
   if (status === 'rolled-back') {
-    claims.figure({ kind: 'latency', what: 'exposed', ms: harm.exposedMs });
+    claims.figure({ kind: 'latency', what: 'first to last canary request', ms: harm.exposedMs });
     claims.note(
       `${release.what} (${attempt})`,
-      `${harm.harmed} harmed in ${harm.exposedMs} ms: ${run.outputs['reason']}`,
+      `${harm.harmed} failed requests in ${harm.exposedMs} ms: ${run.outputs['reason']}`,
     );
   }
   return { release, status, ...harm };
@@ -186,10 +200,10 @@ const formatMedianAndRange = (values: readonly number[], unit: string): string =
   values.length === 0 ? '' : `${computeSampleMedian(values)}${unit} (${Math.min(...values)} to ${Math.max(...values)})`;
 
 const TABLE_HEADER = [
-  'the release',
+  'new version',
   'verdicts',
-  'requests harmed, median',
-  'from first to last canary request, median',
+  'failed canary requests, median',
+  'time from first to last canary request, median',
 ];
 
 const formatAnalysisRow = (release: AnalysisCase, outcomes: readonly AnalysisOutcome[]): readonly string[] => {
@@ -230,7 +244,7 @@ const runAnalysisCases = (
 
 export const judgementSuite: E2eSuite = {
   name: 'judgement',
-  title: 'bad releases go back as soon as the evidence is there; good ones are promoted, also in an incident',
+  title: 'canary analysis rolls back bad releases early, and promotes good ones even during an incident',
   alone: 'full',
   releases: 4,
   run: async (context) => {
@@ -246,7 +260,7 @@ export const judgementSuite: E2eSuite = {
       : await runAnalysisCases(context, releases, attempts, MAX_CONCURRENT_RELEASES);
     const rows = releases.map((release) => formatAnalysisRow(release, outcomes));
     context.claims.print(
-      `\n${RPS} requests/s, both versions fail 0.5 %\n${formatAlignedTable([TABLE_HEADER, ...rows])}\n`,
+      `\n${RPS} requests/s, and a baseline error rate of 0.5% in both versions\n${formatAlignedTable([TABLE_HEADER, ...rows])}\n`,
     );
   },
 };

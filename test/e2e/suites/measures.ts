@@ -106,11 +106,11 @@ const expectApiRequestRate = (
   const directRate = computeRate(false);
   const hasAllSteps = spans.length === plan.weights.length;
   claims.claim(
-    'at most 60 API requests a minute while a step bakes',
+    'at most 60 API requests a minute during a step',
     hasAllSteps && directRate <= 60,
     `${directRate} a minute`,
   );
-  claims.note('proxied metric reads', `${computeRate(true)} a minute`);
+  claims.note("metrics queries through the API server's proxy", `${computeRate(true)} a minute`);
 };
 
 const measureStartupTime = async (context: SuiteContext, inputs: ActionInputs, times: number): Promise<void> => {
@@ -119,9 +119,9 @@ const measureStartupTime = async (context: SuiteContext, inputs: ActionInputs, t
   for (let attempt = 0; attempt < times; attempt += 1) {
     const { firstLineMs } = await runActionOnStack(context, inputs);
     starts.push(firstLineMs);
-    claims.figure({ kind: 'latency', what: 'first line', ms: firstLineMs });
+    claims.figure({ kind: 'latency', what: 'first log line', ms: firstLineMs });
   }
-  const label = 'the first line comes within two seconds';
+  const label = 'time to the first log line (limit for the median: 2 s)';
   if (full) claims.claim(label, computeSampleMedian(starts) <= 2000, formatMedianAndRange(starts, 'ms'));
   else claims.note(label, formatMedianAndRange(starts, 'ms')); // The short form has too few samples for an assertion.
 };
@@ -162,16 +162,22 @@ interface MetricsVariant {
 }
 
 const METRICS_VARIANTS: readonly MetricsVariant[] = [
-  { name: 'counted', what: 'counted', metrics: COUNTER_METRICS, scrapes: 0, seconds: 10 },
+  { name: 'counted', what: 'counters', metrics: COUNTER_METRICS, scrapes: 0, seconds: 10 },
   { name: 'query', what: '`query`, scraped every second', metrics: WINDOWED_QUERY_METRICS, scrapes: 0, seconds: 15 },
   {
     name: 'slow-window',
-    what: '`query` with {{window}}, every 15 s',
+    what: '`query` with {{window}}, scraped every 15 s',
     metrics: WINDOWED_QUERY_METRICS,
     scrapes: 8,
     seconds: 15,
   },
-  { name: 'slow-plain', what: '`query` without, every 15 s', metrics: PLAIN_QUERY_METRICS, scrapes: 5, seconds: 15 },
+  {
+    name: 'slow-plain',
+    what: '`query` without {{window}}, scraped every 15 s',
+    metrics: PLAIN_QUERY_METRICS,
+    scrapes: 5,
+    seconds: 15,
+  },
 ];
 const usesSlowPrometheus = ({ scrapes }: MetricsVariant): boolean => scrapes > 0;
 
@@ -211,9 +217,9 @@ const measureVariantOverhead = async (
   const { before, within, after, beyond } = computeReleaseOverhead(plan, held, run);
   const scrapesMs = variant.scrapes * SLOW_SCRAPE_SECONDS * 1000;
   const limitText = `${variant.scrapes === 0 ? '' : `${variant.scrapes} scrapes and `}${variant.seconds} s`;
-  const label = `${variant.what}: at most ${limitText} beyond ${plan.weights.length} steps of ${plan.stepSeconds} s, or twice the seconds here`;
+  const label = `${variant.what}: time beyond ${plan.weights.length} steps of ${plan.stepSeconds} s (target: ${limitText}; the limit allows ${variant.seconds} s more)`;
   if (full) claims.claim(label, beyond <= scrapesMs + 2 * variant.seconds * 1000, formatAsSeconds(beyond));
-  else claims.note(label, `${formatAsSeconds(beyond)}, beside others`);
+  else claims.note(label, `${formatAsSeconds(beyond)}, while other suites run`);
   expectNoLostRequests(context, await opened.traffic.end());
   await expectClusterRestored(context, opened, ['HTTPRoute/checkout']);
   return [
@@ -224,12 +230,12 @@ const measureVariantOverhead = async (
 };
 
 const TABLE_HEADER = [
-  'judged by',
+  'metrics',
   'before the first weight',
-  'within the steps',
-  'after them',
-  'beyond the steps',
-  'at most',
+  'during the steps',
+  'after the last step',
+  'total overhead',
+  'target',
 ];
 
 /**
@@ -259,14 +265,14 @@ const measureAllVariants = async (context: SuiteContext, plan: MeasurementPlan):
 
 export const measuresSuite: E2eSuite = {
   name: 'measures',
-  title: 'start time, API requests, time beyond the steps, size of the bundle',
+  title: 'measures startup time, API request rate, time beyond the step intervals, and bundle size',
   alone: 'full',
   releases: 2,
   run: async (context) => {
     const folder = dirname(BUNDLE);
     const size = fs.readdirSync(folder).reduce((sum, file) => sum + fs.statSync(join(folder, file)).size, 0);
     const measured = `${(size / 2 ** 20).toFixed(2)} MB`;
-    context.claims.claim('the bundle has at most 7 MB', size <= MAX_BUNDLE_BYTES, measured);
+    context.claims.claim('the bundle is at most 7 MB', size <= MAX_BUNDLE_BYTES, measured);
     await measureAllVariants(context, MEASUREMENT_PLANS[context.full ? 'full' : 'short']);
   },
 };

@@ -35,11 +35,15 @@ const runMirrorCase = async (context: SuiteContext, routerCase: RouterCase, plan
     const isBad = version === BAD_VERSION;
     if (isBad) expectRunStatus(context, run, 'rolled-back', 'metric-failed', 1);
     else expectRunStatus(context, run, 'promoted', 'completed', 0);
-    expectNoLostRequests(context, report, `no user request fails by ${isBad ? 'the bad' : 'the good'} version`);
+    expectNoLostRequests(
+      context,
+      report,
+      `no user request fails during the release of ${isBad ? 'the bad' : 'the good'} version`,
+    );
     if (isBad) {
       const badResponseCount = traffic.answers.filter((answer) => answer.version === BAD_VERSION).length;
       context.claims.claim(
-        'no user ever meets the bad version',
+        'no user gets a response from the bad version',
         badResponseCount === 0,
         `${badResponseCount} of ${traffic.answers.length}`,
       );
@@ -51,7 +55,7 @@ const runMirrorCase = async (context: SuiteContext, routerCase: RouterCase, plan
 
 export const mirrorSuite: E2eSuite = {
   name: 'mirror',
-  title: 'a total failure is found on copies of requests, before any user has met it',
+  title: 'traffic mirroring detects a bad version before any user gets a response from it',
   alone: false,
   components: ['meshes', 'routers'],
   run: async (context) => {

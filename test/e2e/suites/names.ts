@@ -53,7 +53,7 @@ const runLongNamesRelease = async (context: SuiteContext): Promise<void> => {
 
 export const namesSuite: E2eSuite = {
   name: 'names',
-  title: 'names near the limits, selectors without a common key, a rule with timeouts',
+  title: 'releases with names near the length limits, selectors without a common key, and a route rule with timeouts',
   alone: false,
   run: runLongNamesRelease,
 };

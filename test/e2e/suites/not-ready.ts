@@ -34,10 +34,10 @@ const runUnreadyRelease = async (
   expectRunStatus(context, run, 'rolled-back', 'canary-not-ready', 1);
   const answered = report.versions[version]?.total ?? 0;
   const weights = [...new Set(held.map(({ weight }) => weight))];
-  claims.claim('it never had traffic', answered === 0 && weights.join() === '0', { answered, weights });
+  claims.claim('the canary never gets traffic', answered === 0 && weights.join() === '0', { answered, weights });
   const reportText = `${run.outputs['reason']}\n${run.summary}`;
   claims.claim(
-    'the report says why',
+    'the report explains why the canary is not ready',
     expectedPatterns.every((pattern) => pattern.test(reportText)),
     run.outputs['reason'],
   );
@@ -47,7 +47,7 @@ const runUnreadyRelease = async (
 
 export const notReadySuite: E2eSuite = {
   name: 'not-ready',
-  title: 'an image that never gets ready, or crashes, never gets traffic',
+  title: 'a canary that crashes or never becomes ready gets no traffic',
   alone: false,
   releases: 2,
   run: async (context) => {

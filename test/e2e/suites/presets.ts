@@ -52,13 +52,13 @@ export const expectTraefikPresetResults = (
   answers: readonly UserResponse[],
 ): void => {
   const names = formatPresetMetricNames(result);
-  claims.claim('the preset judges failures and latency', names === 'users: failures, users: latency', names);
+  claims.claim('the preset analyses failures and latency', names === 'users: failures, users: latency', names);
   const answered = answers.filter(({ version }) => version === '2.0').length;
   const counted = sumAnalysedCanaryRequests(result);
   claims.claim(
-    "Traefik's counters show the canary's requests, and no others",
+    "Traefik's counters show some canary requests, and no more than the new version served",
     counted > 0 && counted <= answered,
-    `${counted} judged, ${answered} answered by the canary and the promoted version`,
+    `${counted} analysed, ${answered} served by the canary and the updated stable`,
   );
 };
 
@@ -91,21 +91,25 @@ const runAutoPresetRollback = async (context: SuiteContext, namespace: string): 
 
   expectRunStatus(context, run, 'rolled-back', 'metric-failed', 1);
   const failedMetric = run.outputs['failed-metric'];
-  context.claims.claim('the failed metric is that of the preset', failedMetric === 'users: failures', failedMetric);
+  context.claims.claim(
+    "the failed-metric output names the preset's failures metric",
+    failedMetric === 'users: failures',
+    failedMetric,
+  );
   const findings = getArrayAtPath(run.result, 'findings');
   const isPresetReported = findings.some(
     (finding) =>
       getStringAtPath(finding, 'rule') === 'preset-auto-selected' &&
       getStringAtPath(finding, 'message').includes('`traefik`'),
   );
-  context.claims.claim('the report says what `auto` found', isPresetReported, findings);
-  context.claims.note('requests harmed', `${report.versions[BAD_VERSION]?.non2xx ?? 0}`);
+  context.claims.claim('the report names the preset that `auto` selected', isPresetReported, findings);
+  context.claims.note('failed canary requests', `${report.versions[BAD_VERSION]?.non2xx ?? 0}`);
   await expectClusterRestored(context, opened, ['HTTPRoute/checkout', 'Deployment/checkout', 'Service/checkout']);
 };
 
 export const presetsSuite: E2eSuite = {
   name: 'presets',
-  title: "Traefik's own counters, by name and found by `auto`, promote a good release and roll a bad one back",
+  title: 'the Traefik preset, selected by name or by `auto`, promotes a good release and rolls back a bad one',
   alone: false,
   releases: 3,
   run: async (context) => {

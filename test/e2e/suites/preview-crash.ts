@@ -109,7 +109,11 @@ const discoverCrashStages = async (
     (write) => isClusterChange(write) && phases.test(write.stage) && !POD_ADDING_STAGE_PATTERN.test(write.stage),
   );
   const stages = [...new Set(effects.map(({ stage }) => stage))];
-  scene.context.claims.claim(`a ${scenario} release has stages that write`, stages.length > 3, stages);
+  scene.context.claims.claim(
+    `a ${scenario} release has more than 3 stages that change the cluster`,
+    stages.length > 3,
+    stages,
+  );
   const selectedStages = context.only.filter((name) => name.includes('/'));
   return stages
     .filter((stage) => selectedStages.length === 0 || selectedStages.includes(stage))
@@ -139,7 +143,11 @@ const runSweepAndExpectRecovery = async (
   const stable = await context.kube.get(`${apiPaths.deployments(namespace)}/${STABLE_NAME}`);
   const image = getStringAtPath(stable, 'spec', 'template', 'spec', 'containers', 0, 'image');
   const isPromoted = image.endsWith(`:${PREVIEW_VERSION}`);
-  context.claims.claim('it is promoted only past the point of no return', isPastReturn !== !isPromoted, image);
+  context.claims.claim(
+    'the sweep promotes only if the kill came after the point of no return',
+    isPastReturn !== !isPromoted,
+    image,
+  );
   await expectRouterObjectsRestored(context, opened, isPromoted);
 };
 
@@ -159,11 +167,15 @@ const killReleaseAndSweep = async (
     const traffic = await startUsersAndTesters(context, plane, opened.shop.namespace, HEADER_PREVIEW_SELECTOR, RPS);
     const proxy = await runPreviewRelease(scene, crashSite.scenario as PreviewScenario, crashSite.crash);
     freeSlot();
-    context.claims.claim('it dies there', proxy.struck() !== undefined, proxy.struck()?.write.request ?? 'not reached');
+    context.claims.claim(
+      'the action is killed at the crash point',
+      proxy.struck() !== undefined,
+      proxy.struck()?.write.request ?? 'not reached',
+    );
     await runSweepAndExpectRecovery(scene, crashSite);
     const [users, testers] = await Promise.all([traffic.users.end(), traffic.testers.end()]);
     expectNoLostRequests(context, users);
-    expectNoLostRequests(context, testers, 'no request of testers is lost');
+    expectNoLostRequests(context, testers, 'no request from testers is lost');
     await deleteCostlyObjects(context, opened.shop.namespace, opened.one.watched);
     return { sent: users.sent + testers.sent, lost: countLostRequests(users) + countLostRequests(testers) };
   } finally {
@@ -197,7 +209,7 @@ const runRouterCrashes = async (
 /** `--only` accepts router case names, and stages such as `preparing/canary`. */
 export const previewCrashSuite: E2eSuite = {
   name: 'preview-crash',
-  title: 'a release with a preview is killed in each stage, and a sweep leaves the route as it was',
+  title: 'after a release with a preview is killed in any stage, a sweep restores the route',
   alone: true,
   components: ['meshes', 'routers'],
   run: async (context) => {
@@ -215,7 +227,7 @@ export const previewCrashSuite: E2eSuite = {
       routerCase.plane === undefined ? [] : runRouterCrashes(context, gate, routerCase, routerCase.plane),
     );
     context.claims.print(
-      `\n${formatAlignedTable([['route', 'killed in stages', 'requests', 'lost'], ...(await Promise.all(rows))])}\n`,
+      `\n${formatAlignedTable([['route', 'crash points', 'requests', 'lost'], ...(await Promise.all(rows))])}\n`,
     );
   },
 };

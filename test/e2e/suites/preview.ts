@@ -108,19 +108,19 @@ const expectOnlyTestersSeePreview = (
       readStepTime(run, 1, 'endedAt'),
     );
     context.claims.claim(
-      'after its time the cohort is split like all users',
+      "after the `match` step, the cohort's traffic is split between both versions",
       Object.keys(cohortVersions).length === 2,
       cohortVersions,
     );
   }
   context.claims.claim(
-    'testers get the new version and no other',
+    'testers get only the new version',
     (testerVersions[PREVIEW_VERSION] ?? 0) > 20 && Object.keys(testerVersions).length === 1,
     testerVersions,
   );
   const userVersions = countResponsesByVersion(users.answers, 0, firstWeightAt);
   context.claims.claim(
-    'no user meets it before its first weight',
+    'no other user gets the new version while its weight is 0',
     (userVersions[PREVIEW_VERSION] ?? 0) === 0 && (userVersions['1.0'] ?? 0) > 100,
     userVersions,
   );
@@ -151,7 +151,7 @@ const runPreviewPromotion = async (
   const [users, testers] = await Promise.all([traffic.users.end(), traffic.testers.end()]);
   expectRunStatus(context, run, 'promoted', 'completed', 0);
   expectNoLostRequests(context, users);
-  expectNoLostRequests(context, testers, 'no request of testers is lost');
+  expectNoLostRequests(context, testers, 'no request from testers is lost');
   expectOnlyTestersSeePreview(context, run, traffic, selector);
   await expectRouterObjectsRestored(context, opened, true);
 };
@@ -178,7 +178,11 @@ const runKilledPreview = async (
     };
     const deadline = Date.now() + PREVIEW_TIMEOUT_MS;
     while (!isPreviewServed() && Date.now() < deadline) await new Promise((resolve) => setTimeout(resolve, 50));
-    context.claims.claim(`a tester sees it at ${weights}`, isPreviewServed(), traffic.testers.answers.at(-1));
+    context.claims.claim(
+      `a tester gets the new version with weights ${weights}`,
+      isPreviewServed(),
+      traffic.testers.answers.at(-1),
+    );
     action.kill('SIGKILL');
     await action.done;
     const { prometheus = '', kubeconfig = '' } = buildPreviewInputs(opened, plane, selector);
@@ -186,8 +190,12 @@ const runKilledPreview = async (
     expectRunStatus(context, sweepRun, 'accepted', 'swept', 0);
     await expectRouterObjectsRestored(context, opened, false);
   }
-  expectNoLostRequests(context, await traffic.users.end(), 'no request is lost by the kills');
-  expectNoLostRequests(context, await traffic.testers.end(), 'none of testers either');
+  expectNoLostRequests(context, await traffic.users.end(), 'no request from users is lost when the action is killed');
+  expectNoLostRequests(
+    context,
+    await traffic.testers.end(),
+    'no request from testers is lost when the action is killed',
+  );
 };
 
 const runPreviewCase = async (context: SuiteContext, routerCase: RouterCase, plane: RouterDataPlane): Promise<void> => {
@@ -214,7 +222,7 @@ const runPreviewCase = async (context: SuiteContext, routerCase: RouterCase, pla
 
 export const previewSuite: E2eSuite = {
   name: 'preview',
-  title: 'the new version is seen by header and cookie before its users get it, on every data plane here',
+  title: 'header and cookie routing shows the new version to testers before users, on each data plane of the stack',
   alone: 'full',
   releases: 4,
   components: ['meshes', 'routers'],

@@ -32,14 +32,14 @@ const VALID_METRICS = buildCounterMetricInput(
 /** The patterns match a real Prometheus's messages, which differ between versions mainly in word order. */
 const PROMETHEUS_CASES: readonly PrometheusCase[] = [
   {
-    what: 'counters, of which the failures have no series yet',
+    what: 'counters whose failures have no series yet',
     metrics: VALID_METRICS,
     status: 'planned',
     reasonCode: 'planned',
     words: [],
   },
   {
-    what: 'a store inside the cluster, asked through the API server',
+    what: 'an in-cluster Prometheus, queried through the API server',
     isShort: true,
     metrics: VALID_METRICS,
     prometheus: 'service://monitoring/prometheus:9090',
@@ -48,21 +48,21 @@ const PROMETHEUS_CASES: readonly PrometheusCase[] = [
     words: [],
   },
   {
-    what: 'a query that gives one number',
+    what: 'a query that returns one value',
     metrics: buildQueryMetricInput(`sum(rate(http_requests_total{${POD_MATCHERS}}[{{window}}]))`),
     status: 'planned',
     reasonCode: 'planned',
     words: [],
   },
   {
-    what: 'a number without labels',
+    what: 'a query that returns a scalar',
     metrics: buildQueryMetricInput('scalar(vector(1))'),
     status: 'planned',
     reasonCode: 'planned',
     words: [],
   },
   {
-    what: 'no metric of this name',
+    what: 'an unknown metric name',
     metrics: buildCounterMetricInput(
       `http_request_total{${POD_MATCHERS}}`,
       `http_request_total{${POD_MATCHERS}, code=~"5.."}`,
@@ -87,7 +87,7 @@ const PROMETHEUS_CASES: readonly PrometheusCase[] = [
     words: [/PromQL/, /\b1:\d+\b/],
   },
   {
-    what: 'an error that only the server sees',
+    what: 'an invalid regex, which only Prometheus detects',
     isShort: true,
     metrics: buildQueryMetricInput(`sum(http_requests_total{${POD_MATCHERS}, code=~"5(.."})`),
     status: 'rejected',
@@ -95,21 +95,21 @@ const PROMETHEUS_CASES: readonly PrometheusCase[] = [
     words: [/parse error/, /1:\d+|missing closing \)/],
   },
   {
-    what: 'one series for each pod',
+    what: 'a query that returns one series per pod',
     metrics: buildQueryMetricInput(`http_requests_total{${POD_MATCHERS}}`),
     status: 'rejected',
     reasonCode: 'metric-invalid',
     words: [/returns \d+ series/, /sum\(/, /\bpod\b/],
   },
   {
-    what: 'not a number',
+    what: 'a query that returns NaN',
     metrics: buildQueryMetricInput(`0 * sum(http_requests_total{${POD_MATCHERS}}) / 0`),
     status: 'planned',
     reasonCode: 'planned',
     words: [/NaN/, /no data/],
   },
   {
-    what: 'a port where nobody listens',
+    what: 'a closed port',
     metrics: VALID_METRICS,
     prometheus: 'http://127.0.0.1:9',
     status: 'rejected',
@@ -117,7 +117,7 @@ const PROMETHEUS_CASES: readonly PrometheusCase[] = [
     words: [/Could not query/, /127\.0\.0\.1:9/, /refused/i],
   },
   {
-    what: 'an address that is no metrics store',
+    what: 'a URL that is not a Prometheus server',
     metrics: VALID_METRICS,
     prometheus: 'http://127.0.0.1:8000',
     status: 'rejected',
@@ -137,7 +137,7 @@ const runPrometheusCase = async (
   const output = `${formatLogTail(run)}\n${run.summary}`;
   const missing = words.filter((pattern) => !pattern.test(output)).map(String);
   context.claims.claim(
-    `${what}: told in words`,
+    `${what}: the report or log has the expected explanation`,
     missing.length === 0,
     missing.length === 0 ? run.outputs['reason'] : { missing, told: output },
   );
@@ -145,7 +145,7 @@ const runPrometheusCase = async (
 
 export const prometheusSuite: E2eSuite = {
   name: 'prometheus',
-  title: 'what a real Prometheus answers to wrong queries is told apart before anything is written',
+  title: 'pre-flight explains each error that a real Prometheus returns for a bad query, before any write',
   alone: false,
   run: async (context) => {
     const route = buildAppHttpRoute(NAMESPACE, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
@@ -162,7 +162,7 @@ export const prometheusSuite: E2eSuite = {
     await opened.traffic.end();
     const writes = selectWriteEvents(readAuditEvents(context.stack.auditLog, opened.shop.user));
     const texts = writes.map(({ verb, uri }) => `${verb} ${uri}`);
-    context.claims.claim('nothing is written', writes.length === 0, texts.length === 0 ? 'nothing' : texts);
+    context.claims.claim('the action makes no API writes', writes.length === 0, texts.length === 0 ? 'nothing' : texts);
     await expectClusterRestored(context, opened, ['HTTPRoute/checkout', 'Deployment/checkout', 'Service/checkout']);
   },
 };

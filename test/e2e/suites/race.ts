@@ -52,13 +52,21 @@ const runConcurrentStartsCase = async (context: SuiteContext): Promise<void> => 
   const rejectedRuns = runs.filter(({ outputs }) => outputs['reason-code'] === 'lock-held');
   const hasOneWinner =
     winner >= 0 && rejectedRuns.length === CONCURRENT_RUNS - 1 && rejectedRuns.every(({ exitCode }) => exitCode === 1);
-  claims.claim(`of ${CONCURRENT_RUNS} runs one releases, the others are refused`, hasOneWinner, statuses);
+  claims.claim(
+    `one of ${CONCURRENT_RUNS} concurrent runs is promoted, and the others are rejected with lock-held`,
+    hasOneWinner,
+    statuses,
+  );
   const unexplainedRuns = rejectedRuns.filter((run) => !explainsLockHolder(run, `${RUN_URL_PREFIX}${1000 + winner}`));
-  const example = (unexplainedRuns[0] ?? rejectedRuns[0])?.outputs['reason'] ?? 'none was refused';
-  claims.claim('each is told by which run, since when and at which step', unexplainedRuns.length === 0, example);
+  const example = (unexplainedRuns[0] ?? rejectedRuns[0])?.outputs['reason'] ?? 'no run was rejected';
+  claims.claim(
+    'each rejection names the run that holds the lock, since when, and the stage of its rollout',
+    unexplainedRuns.length === 0,
+    example,
+  );
   const writers = listDistinctWriters(listAcceptedWrites(context, opened.shop.user));
   const isNamed = writers.every((name) => /^canary-rollout\/[0-9a-f]+$/.test(name));
-  claims.claim('the API server saw one writer', writers.length === 1 && isNamed, writers);
+  claims.claim('the audit log has writes from only one run', writers.length === 1 && isNamed, writers);
   expectNoLostRequests(context, await opened.traffic.end());
   await expectStablePromoted(context, opened, 'checkout', NEW_VERSION_IMAGE);
   await expectClusterRestored(context, opened, ['HTTPRoute/checkout', 'Service/checkout']);
@@ -109,11 +117,15 @@ const expectStaleRunFenced = (context: SuiteContext, user: string, staleRun: Pro
   const writes = selectWriteEvents(readAuditEvents(stack.auditLog, user));
   const writerSequence = listWriterSequence(writes.filter(({ status }) => status < 300));
   const text = writerSequence.map((name) => `${name} ${writes.filter(({ userAgent }) => userAgent === name).length}`);
-  claims.claim(`${wake}: two writers never alternate`, writerSequence.length === 2, text);
+  claims.claim(`${wake}: the two runs' writes never interleave`, writerSequence.length === 2, text);
   const rejectedWrites = writes.filter(({ userAgent, status }) => userAgent === writerSequence[0] && status >= 400);
   const delayedWrite = rejectedWrites.findLast(({ resource }) => resource === 'httproutes');
   const measured = rejectedWrites.map(({ verb, resource, status }) => `${verb} ${resource} ${status}`);
-  claims.claim(`${wake}: the write that was on its way is refused`, delayedWrite !== undefined, measured);
+  claims.claim(
+    `${wake}: the API server rejects the suspended run's delayed route write`,
+    delayedWrite !== undefined,
+    measured,
+  );
   expectRunStatus(context, staleRun.run, 'halted', 'lock-lost', 1);
 };
 
@@ -142,7 +154,7 @@ const startSuspendedRun = async (context: SuiteContext, scene: WatchedCase): Pro
   };
   const first = runThroughCrashProxy(context, scene, GOOD_RELEASE_SCENARIO, BEFORE_SECOND_SHIFT, stop);
   first.then(
-    ({ run }) => stopped.reject(new Error(`it ended before the second shift: ${formatLogTail(run)}`)),
+    ({ run }) => stopped.reject(new Error(`the action exited before its second weight change: ${formatLogTail(run)}`)),
     (error) => stopped.reject(error),
   );
   const stoppedAt = await stopped.promise;
@@ -174,14 +186,17 @@ const runLockTakeoverCase = (context: SuiteContext, wake: WakeCondition, onSuspe
       (await readLeaseHolder(context, namespace)) !== first.holder &&
       (await readFencingToken(context, namespace)) !== first.mark &&
       wake.isTime(await readSavedState(context, namespace));
-    await kube.until(`the moment to wake (${wake.name})`, isTimeToWake, WAKE_TIMEOUT_MS);
-    claims.note(`${wake.name}: woken after`, `${((Date.now() - first.stoppedAt) / 1000).toFixed(1)} s`);
+    await kube.until(`the wake condition "${wake.name}"`, isTimeToWake, WAKE_TIMEOUT_MS);
+    claims.note(
+      `${wake.name}: time for which the first run was suspended`,
+      `${((Date.now() - first.stoppedAt) / 1000).toFixed(1)} s`,
+    );
     const staleRun = await first.wake();
     const post = await startAction(inputs, github.url, staleRun.run.state).done;
     const takeoverRun = await second.done;
     expectStaleRunFenced(context, user, staleRun, wake.name);
     const measured = post.exitCode === 0 ? 'exit 0' : formatLogTail(post);
-    claims.claim(`${wake.name}: its post step leaves it so`, post.exitCode === 0, measured);
+    claims.claim(`${wake.name}: the suspended run's post step exits with 0`, post.exitCode === 0, measured);
     expectRunStatus(context, takeoverRun, 'promoted', 'completed', 0);
     expectNoLostRequests(context, await scene.opened.traffic.end());
     await expectClusterRestored(context, scene.opened, ['HTTPRoute/checkout', 'Service/checkout']);
@@ -193,7 +208,7 @@ const runLockTakeoverCase = (context: SuiteContext, wake: WakeCondition, onSuspe
  */
 export const raceSuite: E2eSuite = {
   name: 'race',
-  title: 'twenty runs at once are one rollout; a run that lost its lock in its sleep writes nothing more',
+  title: 'only one of 20 concurrent runs gets the lock, and a suspended run that lost the lock cannot write afterwards',
   alone: 'full',
   releases: 2,
   run: async (context) => {

@@ -45,7 +45,7 @@ const expectTraceInJaeger = async (
   run: ActionRun,
 ): Promise<void> => {
   const status = run.outputs['status'];
-  await stack.processes.until('the trace', async () =>
+  await stack.processes.until('the trace to reach Jaeger', async () =>
     (await fetchJaegerSpans(trace)).some((candidate) => candidate.operationName === `verdict: ${status}`),
   );
   const spans = await fetchJaegerSpans(trace);
@@ -54,7 +54,7 @@ const expectTraceInJaeger = async (
   const isTree = spans.every(({ references }) => references.every(({ spanID }) => ids.includes(spanID)));
   const tookMs = readRolloutTime(run, 'finishedAt') - readRolloutTime(run, 'startedAt');
   claims.claim(
-    `${status}: Jaeger has one tree below the workflow, as long as the rollout`,
+    `${status}: Jaeger has one span tree under the workflow's span, with the rollout's duration`,
     isTree && root?.duration === tookMs * 1000,
     `${spans.length} spans, ${tookMs} ms`,
   );
@@ -62,7 +62,7 @@ const expectTraceInJaeger = async (
   const isError = root?.tags.some(({ key }) => key === 'error');
   const holds = steps.length > 0 && steps.every(({ logs }) => logs.length > 0) && isError === (status !== 'promoted');
   claims.claim(
-    `${status}: steps carry verdicts, and only a rollback is an error`,
+    `${status}: each step span has events, and the root span is an error only after a rollback`,
     holds,
     steps.map((stepSpan) => stepSpan.operationName),
   );
@@ -76,7 +76,7 @@ const expectCollectorMetrics = async ({ claims }: SuiteContext, { outputs }: Act
     .at(-1);
   const names = [...new Set(lines.map((line) => line.split('{')[0]))];
   claims.claim(
-    `${outputs['status']}: the collector has the figures`,
+    `${outputs['status']}: the OpenTelemetry Collector has all 7 metrics, with the final weight`,
     weight === outputs['final-weight'] && names.length === 7,
     { weight, names },
   );
@@ -89,11 +89,11 @@ const expectChatMessages = (
 ): void => {
   const threads = [...slack.values(), ...teams.values()];
   const holds = threads.map(({ replies }) => replies.length).join() === '0,1,0,1';
-  claims.claim('each release is one message in each chat, and only the rollback has a reply', holds, {
+  claims.claim('each release posts one message in Slack and in Teams, and only the rollback gets a reply', holds, {
     edits: threads.map(({ versions }) => versions.length - 1),
   });
   claims.claim(
-    'no receiver refuses anything',
+    'the log has no "Could not notify" warning',
     runs.flatMap(listNotificationWarnings).length === 0,
     runs.flatMap(listNotificationWarnings),
   );
@@ -112,11 +112,15 @@ const expectDashboardData = (
   const hasDataInAllPanels = panels.every(({ lines }) => lines.every(({ points }) => points.length > 0));
   const regions = annotations.filter(({ timeEnd }) => timeEnd !== undefined).length;
   const holds = hasDataInAllPanels && Math.abs(share - 0.5) < 0.05 && failed === 'false,true' && regions === 2;
-  claims.claim(`${title}: both versions in all panels, the share, who failed, two regions`, holds, {
-    share,
-    failed,
-    regions,
-  });
+  claims.claim(
+    `${title}: all panels have data, with a 50% canary share, only canary errors, and two annotation regions`,
+    holds,
+    {
+      share,
+      failed,
+      regions,
+    },
+  );
 };
 
 const openCheckoutUnderLoad = (context: SuiteContext, namespace: string) => {
@@ -194,7 +198,7 @@ const runNotificationsCase = async (context: SuiteContext): Promise<void> => {
   const loadDashboard = (name: string): Promise<EvaluatedDashboard> =>
     evaluateDashboard(name, range, mockReceivers.taken<DashboardAnnotation>('/grafana'));
   context.claims.note(
-    'dashboards whose queries Prometheus takes',
+    'dashboards whose queries Prometheus accepts',
     (await Promise.all(DASHBOARD_FILES.map(loadDashboard))).length,
   );
   for (const name of ['http.json', 'traefik.json']) expectDashboardData(context, await loadDashboard(name), goodRun);
@@ -234,7 +238,7 @@ const runFailingReceiversCase = (
       afterMs: run.endedAt - readRolloutTime(run, 'finishedAt'),
     }));
     context.claims.claim(
-      `${failureMode}: one warning a receiver, and the job ends`,
+      `${failureMode}: each notification target causes one warning, and the job ends within ${MAX_NOTIFICATION_DELAY_MS / 1000} s of the rollout`,
       ends.every(({ warnings, afterMs }) => warnings === 8 && afterMs < MAX_NOTIFICATION_DELAY_MS),
       ends,
     );
@@ -243,7 +247,8 @@ const runFailingReceiversCase = (
 
 export const receiversSuite: E2eSuite = {
   name: 'receivers',
-  title: 'chats, dashboards and a real collector are told of releases under load; their trouble changes nothing',
+  title:
+    'chat, Grafana and a real OpenTelemetry Collector get notifications, and their failures do not affect the rollout',
   alone: false,
   releases: 2,
   components: ['collector', 'jaeger'],

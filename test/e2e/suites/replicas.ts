@@ -73,7 +73,7 @@ const expectShareMatchesPodCounts = (
   const measured = `${formatSharePercent(share.share)} of ${share.requests} requests with ${canary} + ${stable} pods`;
   context.claims.figure({ kind: 'share-error', value: Math.abs(share.share - expected) });
   context.claims.claim(
-    `${formatSharePercent(expected)} by pods is what users get`,
+    `the canary's share of requests matches its ${formatSharePercent(expected)} share of the pods`,
     isShareWithinTolerance(share, expected),
     measured,
   );
@@ -102,19 +102,23 @@ const runReplicasRelease = async (context: SuiteContext): Promise<void> => {
   expectShareMatchesPodCounts(context, polling.seen, opened.traffic.answers, 3, 3);
   const fewestReadyPods = Math.min(...polling.seen.map(({ stable, canary }) => stable + canary));
   context.claims.claim(
-    'there are never fewer ready pods than before',
+    'the Service never has fewer ready pods than at the start',
     fewestReadyPods >= 3,
     `at least ${fewestReadyPods}`,
   );
   const steps = getArrayAtPath(run.result, 'steps').map((step) => getNumberAtPath(step, 'weight'));
-  context.claims.claim('the steps are those that pods can express', steps.join() === '25,50', steps);
+  context.claims.claim(
+    'the reported steps are 25% and 50%, which whole pods can represent',
+    steps.join() === '25,50',
+    steps,
+  );
   await expectStablePromoted(context, opened, 'web', image);
   await expectClusterRestored(context, opened, ['Service/web', 'HTTPRoute/web']);
 };
 
 export const replicasSuite: E2eSuite = {
   name: 'replicas',
-  title: 'without a router the number of pods is the weight',
+  title: "without a router, the pod counts set the canary's weight",
   alone: false,
   run: runReplicasRelease,
 };

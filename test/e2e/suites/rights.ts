@@ -53,7 +53,11 @@ const expectRejectedWithoutPermission = async (
   const measured = holds
     ? `${ended}: ${run.outputs['reason']}`
     : { ended, named: isPermissionNamed, writes, reason: run.outputs['reason'], log: formatLogTail(run) };
-  context.claims.claim(`without ${verb} ${resource} nothing is touched and the right is named`, holds, measured);
+  context.claims.claim(
+    `without \`${verb} ${resource}\`, the release is rejected before any write, and the reason names the permission`,
+    holds,
+    measured,
+  );
 };
 
 const expectPromotedWithPlannedRole = async (
@@ -73,7 +77,7 @@ const expectPromotedWithPlannedRole = async (
   );
   const texts = forbiddenRequests.map(({ verb, uri }) => `${verb} ${uri}`);
   context.claims.claim(
-    'nothing that it asks for is refused',
+    'with the Role that `plan` printed, no API request is forbidden',
     texts.length === 0,
     texts.length === 0 ? 'nothing' : texts,
   );
@@ -145,7 +149,7 @@ const expectPrintedRbacSufficesAtOnce = async (
   );
   const isCopied = ['networkpolicies', 'horizontalpodautoscalers'].every((resource) => created.includes(resource));
   claims.claim(
-    'after one round, the canary gets its NetworkPolicy and HPA',
+    'after the printed RBAC is applied once, the canary gets its NetworkPolicy and HPA',
     isCopied,
     [...new Set(created)].join(', '),
   );
@@ -161,12 +165,12 @@ const reportUnusedPermissions = (context: SuiteContext, permissions: readonly Rb
   const unused = permissions
     .map(({ verb, resource }) => `${verb} ${resource}`)
     .filter((permission) => !used.has(permission));
-  context.claims.note('rights that this release did not use', unused.join(', ') || 'none');
+  context.claims.note('RBAC permissions that this release did not use', unused.join(', ') || 'none');
 };
 
 export const rightsSuite: E2eSuite = {
   name: 'rights',
-  title: 'the Role that plan prints is enough, and each of its rights is checked before any write',
+  title: 'the Role that `plan` prints is enough, and pre-flight checks each required permission before any write',
   alone: false,
   run: async (context) => {
     const route = buildAppHttpRoute(NAMESPACE, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
@@ -189,7 +193,11 @@ export const rightsSuite: E2eSuite = {
       planWrites.map(({ verb, uri }) => `${verb} ${uri}`),
     );
     const printedPermissions = parsePrintedPermissions(`${plan.summary}\n${plan.log}`);
-    context.claims.claim('plan prints the Role', printedPermissions.length > 0, `${printedPermissions.length} rights`);
+    context.claims.claim(
+      'plan prints the Role',
+      printedPermissions.length > 0,
+      `${printedPermissions.length} permissions`,
+    );
 
     const optional = parseOptionalPermissions(`${plan.summary}\n${plan.log}`);
     const requiredPermissions = printedPermissions.filter(

@@ -49,14 +49,18 @@ const runReleaseThenRollback = async (context: SuiteContext): Promise<void> => {
   expectRunStatus(context, releaseRun, 'promoted', 'completed', 0);
   expectRunStatus(context, rollbackRun, 'promoted', 'completed', 0);
   const steps = getArrayAtPath(rollbackRun.result, 'steps').map((step) => getStringAtPath(step, 'verdict'));
-  claims.claim('the way back is judged step by step', steps.join() === 'passed,passed', steps);
+  claims.claim('the rollback runs canary analysis at each step', steps.join() === 'passed,passed', steps);
   expectNoLostRequests(context, report);
   const stable = await kube.get(`${apiPaths.deployments(namespace)}/checkout`);
   const isRestored = isDeepStrictEqual(stable.spec, opened.before.get('Deployment/checkout')?.spec);
-  claims.claim('stable is what it was before the release', isRestored, isRestored ? 'deep-equal spec' : stable.spec);
+  claims.claim(
+    "stable's spec is the same as before the release",
+    isRestored,
+    isRestored ? 'deep-equal spec' : stable.spec,
+  );
   const sets = await describeStableReplicaSets(context, namespace);
   const isReused = isDeepStrictEqual(sets, [`2 ${RELEASED_IMAGE}`, `3 ${PREVIOUS_IMAGE}`]);
-  claims.claim('its controller takes the old ReplicaSet again: the template is the same', isReused, sets);
+  claims.claim('the Deployment controller reuses the old ReplicaSet, so the pod template is identical', isReused, sets);
   await expectClusterRestored(context, opened, ['HTTPRoute/checkout', 'Service/checkout']);
 };
 
@@ -70,7 +74,7 @@ const runRollbackWithoutHistory = async (context: SuiteContext): Promise<void> =
   const shop = await deployShop(context, namespace, [stable, buildHttpService(namespace, 'checkout'), route]);
   const path = `${apiPaths.deployments(namespace)}/checkout`;
   await kube.merge(path, { spec: { template: { metadata: { annotations: { 'example.com/again': 'yes' } } } } });
-  await kube.until('the old ReplicaSet to go', async () => {
+  await kube.until('the deletion of the old ReplicaSet', async () => {
     const sets = await describeStableReplicaSets(context, namespace);
     return sets.length === 1 && sets[0]?.startsWith('2 ') === true;
   });
@@ -81,12 +85,17 @@ const runRollbackWithoutHistory = async (context: SuiteContext): Promise<void> =
 
   expectRunStatus(context, run, 'rejected', 'nothing-to-roll-back', 1);
   const reason = run.outputs['reason'] ?? '';
-  claims.claim('it says why', reason.includes('revisionHistoryLimit: 0'), reason);
+  claims.claim(
+    'the reason output mentions `revisionHistoryLimit: 0`',
+    reason.includes('revisionHistoryLimit: 0'),
+    reason,
+  );
 };
 
 export const rollbackSuite: E2eSuite = {
   name: 'rollback',
-  title: 'a rollback after a promotion: the old template in steps; refused where none is kept',
+  title:
+    '`command: rollback` releases the previous pod template in steps, and is rejected if there is no earlier revision',
   alone: false,
   run: async (context) => {
     await Promise.all([runReleaseThenRollback(context), ...(context.full ? [runRollbackWithoutHistory(context)] : [])]);

@@ -81,14 +81,14 @@ const runMultiRuleRouteRelease = async (context: SuiteContext): Promise<void> =>
   const payReport = await payTraffic.end();
 
   expectRunStatus(context, run, 'promoted', 'completed', 0);
-  expectNoLostRequests(context, apiReport, 'no request of the shared rule is lost');
-  expectNoLostRequests(context, payReport, 'no request of the own rule is lost');
+  expectNoLostRequests(context, apiReport, 'no request is lost on the rule that is shared with another app');
+  expectNoLostRequests(context, payReport, 'no request is lost on the rule that routes only to stable');
   expectTrafficSplits(context, held, payTraffic.answers, '2.0', [0.1, 0.5]);
   const catalogShare = measureVersionShare(opened.traffic.answers, '9.0', startedAt, run.endedAt);
   const measured = `${formatSharePercent(catalogShare.share)} of ${catalogShare.requests} requests`;
   context.claims.figure({ kind: 'share-error', value: Math.abs(catalogShare.share - 0.2) });
   context.claims.claim(
-    'the foreign backend keeps its 20 % throughout',
+    "the other app's backend keeps 20% of the requests during the release",
     isShareWithinTolerance(catalogShare, 0.2),
     measured,
   );
@@ -103,7 +103,7 @@ const runMultiRuleRouteRelease = async (context: SuiteContext): Promise<void> =>
 
 export const routesSuite: E2eSuite = {
   name: 'routes',
-  title: 'an HTTPRoute with several rules, filters, timeouts and a foreign backend comes back as it was',
+  title: "an HTTPRoute with several rules, filters, timeouts and another app's backend is restored after the release",
   alone: false,
   releases: 2,
   run: runMultiRuleRouteRelease,

@@ -60,13 +60,13 @@ const runFaultSchedule = async (
   claims.claim(`${target.name} ${seed}`, problems.length === 0, problems.length === 0 ? text : [text, ...problems]);
   if (problems.length === 0) return { isClean: true };
   console.log(formatTrialDiagnostics(result));
-  console.log(`      this one alone: CANARY_SCHEDULE="${target.name} ${seed}" npm run e2e -- schedules`);
+  console.log(`      to run only this schedule: CANARY_SCHEDULE="${target.name} ${seed}" npm run e2e -- schedules`);
   return { isClean: false };
 };
 
 export const schedulesSuite: E2eSuite = {
   name: 'schedules',
-  title: 'random faults, cancels and kills: every rollout ends, on a healthy version, with nothing left behind',
+  title: 'under random faults, cancels and kills, every rollout ends on a healthy version and leaves no objects behind',
   alone: 'full',
   releases: 3,
   run: async (context) => {

@@ -114,9 +114,9 @@ const runDirectScrapeCase = async (context: SuiteContext, namespace: string): Pr
   expectNoLostRequests(context, report);
   const reads = listProxiedPodReads(context, `system:serviceaccount:${namespace}:near`);
   context.claims.claim(
-    'pods are read at their own addresses',
+    "the action scrapes pods at their IPs, without the API server's proxy",
     reads.length > 0 && reads.every(({ status }) => status === 403),
-    `${reads.length} reads through the API server, all refused`,
+    `${reads.length} scrapes through the API server, all forbidden`,
   );
   await expectStablePromoted(context, opened, 'checkout', buildImageRef('checkout', '2.0'));
   await expectClusterRestored(context, opened, ['HTTPRoute/checkout', 'Service/checkout']);
@@ -139,9 +139,9 @@ interface ScrapeMeasurement {
 const expectReportedHarmWithinActual = (context: SuiteContext, run: ActionRun, harmed: number): void => {
   const reportedFailures = getNumberAtPath(run.result, 'harm', 'canaryFailures');
   context.claims.claim(
-    'the report tells harm that there was, and no more',
+    'the report counts some failed canary requests, and no more than clients saw',
     reportedFailures > 0 && reportedFailures <= harmed,
-    `${reportedFailures} told, ${harmed} counted`,
+    `${reportedFailures} reported, ${harmed} seen by clients`,
   );
 };
 
@@ -171,12 +171,12 @@ const runProxiedScrapeCase = async (context: SuiteContext, namespace: string): P
     return first === undefined ? [] : [first.at - at];
   });
   context.claims.claim(
-    'every canary pod is read',
+    'every canary pod is scraped',
     firstReadMs.length === readyAt.size && readyAt.size > 0,
     firstReadMs,
   );
   const seconds = (run.endedAt - run.startedAt) / 1000;
-  context.claims.note('reads of pods through the API server', `${reads.length} in ${seconds.toFixed(0)} s`);
+  context.claims.note('pod scrapes through the API server', `${reads.length} in ${seconds.toFixed(0)} s`);
   const canaryRequestTimes = opened.traffic.answers
     .filter(({ version }) => version === '2.0-bad20')
     .map(({ sentAt }) => sentAt);
@@ -227,7 +227,7 @@ const runRouterScrapeCase = async (context: SuiteContext, namespace: string): Pr
   expectReportedHarmWithinActual(context, run, harmed);
   const reads = listProxiedPodReads(context, opened.shop.user).filter(({ uri }) => !uri.includes(`/pods/traefik-`));
   context.claims.claim(
-    "no pod but the router's is read",
+    "only the router's pod is scraped",
     reads.length === 0,
     reads.map(({ uri }) => uri),
   );
@@ -243,7 +243,7 @@ const runAllProxiedScrapeCases = async (context: SuiteContext): Promise<readonly
 
 export const scrapeSuite: E2eSuite = {
   name: 'scrape',
-  title: "releases are judged by the app's and the router's pods themselves, with a metrics store and without",
+  title: "canary analysis scrapes the app's or the router's pods directly, with or without a metrics provider",
   alone: 'full',
   run: async (context) => {
     // The measured cases run afterwards, with no other case next to them.
@@ -255,15 +255,15 @@ export const scrapeSuite: E2eSuite = {
       pickValues: (measurement: ScrapeMeasurement) => number | readonly number[],
       unit = 'ms',
     ): void => context.claims.note(label, formatMedianAndRange(measurements.flatMap(pickValues), unit));
-    note('from Ready to the first reading of a canary pod', ({ firstReadMs }) => firstReadMs);
-    note('from the first canary request to the next reading', ({ seenMs }) => seenMs);
-    note("the same to the first sample in the stack's Prometheus", ({ storedMs }) => storedMs);
-    note('from the first to the last canary request', ({ exposureMs }) => exposureMs);
-    note('failed requests of users', ({ harmed }) => harmed, 'requests');
+    note('time from Ready to the first scrape of a canary pod', ({ firstReadMs }) => firstReadMs);
+    note("time from the first canary request to the action's next scrape", ({ seenMs }) => seenMs);
+    note("time from the first canary request to the canary's first sample in Prometheus", ({ storedMs }) => storedMs);
+    note('time from the first to the last canary request', ({ exposureMs }) => exposureMs);
+    note('failed canary requests', ({ harmed }) => harmed, 'requests');
     const medianDelayMs = computeSampleMedian(measurements.map(({ seenMs }) => seenMs));
     if (context.full)
       context.claims.claim(
-        'a new version is seen at once',
+        `the median time from the first canary request to the next scrape is at most ${MAX_FIRST_SCRAPE_DELAY_MS} ms`,
         medianDelayMs <= MAX_FIRST_SCRAPE_DELAY_MS,
         `${medianDelayMs} ms`,
       );

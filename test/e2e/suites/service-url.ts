@@ -15,7 +15,7 @@ const NAMESPACE = 'service-url';
 
 export const serviceUrlSuite: E2eSuite = {
   name: 'service-url',
-  title: 'Prometheus inside the cluster is asked through the API server',
+  title: "the action queries an in-cluster Prometheus through the API server's service proxy",
   alone: false,
   run: async (context) => {
     const route = buildAppHttpRoute(NAMESPACE, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
@@ -39,9 +39,9 @@ export const serviceUrlSuite: E2eSuite = {
     const hasOnlySuccessfulReads =
       proxiedReads.length > 0 && proxiedReads.every(({ verb, status }) => verb === 'get' && status < 300);
     context.claims.claim(
-      'its metrics came through the service proxy',
+      'the metrics queries go through the service proxy, and succeed',
       hasOnlySuccessfulReads,
-      `${proxiedReads.length} reads`,
+      `${proxiedReads.length} queries`,
     );
     await expectStablePromoted(context, opened, 'checkout', image);
     await expectClusterRestored(context, opened, ['HTTPRoute/checkout']);

@@ -96,7 +96,7 @@ const runCancelDuringStep = async (
   // The runner kills the main step after ten seconds. The post step then finishes the rollback.
   expectRunStatus(context, mainRun.outputs['status'] === undefined ? postRun : mainRun, 'aborted', 'cancelled', 1);
   claims.claim(
-    'users are back on stable',
+    "the canary's weight is back at 0",
     getCurrentWeight(weights) === 0,
     formatSharePercent(getCurrentWeight(weights)),
   );
@@ -114,18 +114,18 @@ const runCancelDuringStep = async (
 const expectFastRollbackOnSignal = ({ claims, full }: SuiteContext, latencies: readonly CancelLatency[]): void => {
   const rollbackLatencies = latencies.map(({ wayBackMs }) => wayBackMs);
   const trafficLatencies = latencies.map(({ trafficMs }) => trafficMs);
-  for (const ms of rollbackLatencies) claims.figure({ kind: 'latency', what: 'way back', ms });
-  for (const ms of trafficLatencies) claims.figure({ kind: 'latency', what: 'traffic', ms });
-  claims.note('from the signal to the request that returns the traffic', formatMedianAndRange(rollbackLatencies, 'ms'));
-  claims.note('from the signal to the last canary request', formatMedianAndRange(trafficLatencies, 'ms'));
+  for (const ms of rollbackLatencies) claims.figure({ kind: 'latency', what: 'signal to rollback write', ms });
+  for (const ms of trafficLatencies) claims.figure({ kind: 'latency', what: 'signal to last canary request', ms });
+  claims.note("time from the signal to the rollback's route write", formatMedianAndRange(rollbackLatencies, 'ms'));
+  claims.note('time from the signal to the last canary request', formatMedianAndRange(trafficLatencies, 'ms'));
   if (!full) return; // The short form has too few samples for a median.
   claims.claim(
-    'the way back leaves at once',
+    `the median time from the signal to the rollback's route write is at most ${MAX_ROLLBACK_WRITE_MS} ms`,
     computeSampleMedian(rollbackLatencies) <= MAX_ROLLBACK_WRITE_MS,
     formatMedianAndRange(rollbackLatencies, 'ms'),
   );
   claims.claim(
-    'traffic leaves within a second',
+    `the median time from the signal to the last canary request is at most ${MAX_TRAFFIC_RETURN_MS} ms`,
     computeSampleMedian(trafficLatencies) <= MAX_TRAFFIC_RETURN_MS,
     formatMedianAndRange(trafficLatencies, 'ms'),
   );
@@ -198,7 +198,7 @@ const discoverCancelPoints = async (context: SuiteContext): Promise<readonly Cra
   return listCrashSites(GOOD_RELEASE_SCENARIO.name, proxy.writes).filter(({ crash }) => crash.when !== 'after');
 };
 
-const TABLE_HEADER = ['cancelled at', 'ends as', 'canary at end', 'left', 'lost', 'post'];
+const TABLE_HEADER = ['cancelled at', 'status', 'final weight', 'leftovers', 'lost', 'post step'];
 
 const formatCancelRow = ({ place, said, weight, left, lost, postMs }: CancelledWriteResult): readonly string[] => [
   place.name,
@@ -219,9 +219,8 @@ const runCancelInEveryStage = async (context: SuiteContext, gate: Semaphore): Pr
   const unsafeRows = rows.filter((row) => !isSafeCancelResult(row));
   const { claims } = context;
   for (const row of unsafeRows) claims.note(row.place.name, `${row.left.join(', ')} ${row.log}`);
-  const label =
-    'cancelled with a write on its way, in each stage: back before the point of no return, forward after it';
-  claims.claim(label, unsafeRows.length === 0, `${rows.length} stages, ${unsafeRows.length} wrong`);
+  const label = 'a cancel in any stage rolls back before the point of no return, and keeps the new version after it';
+  claims.claim(label, unsafeRows.length === 0, `${rows.length} stages, ${unsafeRows.length} unsafe`);
   claims.print(`\n${formatAlignedTable([TABLE_HEADER, ...rows.map(formatCancelRow)])}\n`);
 };
 
@@ -238,16 +237,16 @@ const runOnCancelKeepCase = async (context: SuiteContext): Promise<void> => {
   expectRunStatus(context, mainRun, 'paused', 'cancelled', 0);
   const from = Date.now();
   await context.kube.until(
-    'enough answers',
+    '150 responses after the cancel',
     async () => opened.traffic.answers.filter(({ sentAt }) => sentAt > from).length > 150,
   );
   const share = measureVersionShare(opened.traffic.answers, NEW_VERSION, from, Date.now());
   claims.claim(
-    'kept: the canary keeps its share',
+    'on-cancel: keep: the canary keeps 50% of the traffic',
     isShareWithinTolerance(share, 0.5),
     `${formatSharePercent(share.share)} of ${share.requests}`,
   );
-  claims.claim('kept: its post step leaves it so', postRun.exitCode === 0, formatLogTail(postRun));
+  claims.claim('on-cancel: keep: the post step exits with 0', postRun.exitCode === 0, formatLogTail(postRun));
   const { namespace, kubeconfig } = opened.shop;
   const abort: ActionInputs = { ...release.inputs, command: 'abort', deployment: 'checkout', namespace, kubeconfig };
   expectRunStatus(context, await startAction(abort, context.github.url).done, 'aborted', 'aborted-by-user', 1);
@@ -264,7 +263,7 @@ const runWithSemaphore = async <T>(gate: Semaphore, task: () => Promise<T>): Pro
 /** The full form runs alone, because it measures latencies. */
 export const signalsSuite: E2eSuite = {
   name: 'signals',
-  title: 'a cancelled rollout gives the traffic back at once, whatever the signal and wherever it stands',
+  title: 'SIGINT, SIGTERM or SIGHUP returns traffic to stable quickly, in any stage before the point of no return',
   alone: 'full',
   run: async (context) => {
     const gate = createSemaphore(MAX_CONCURRENT_CASES);

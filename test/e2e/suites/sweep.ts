@@ -36,7 +36,7 @@ const killDuringStableUpdate = async (context: SuiteContext, { inputs, opened }:
   const isUpdated = async (): Promise<boolean> =>
     getStringAtPath(await context.kube.get(path), 'spec', 'template', 'spec', 'containers', 0, 'image') ===
     NEW_VERSION_IMAGE;
-  await waitWhileActionRuns(context, action, 'the update of stable', isUpdated);
+  await waitWhileActionRuns(context, action, "stable's update to the new image", isUpdated);
   action.kill('SIGKILL');
   await action.done;
 };
@@ -67,7 +67,7 @@ const runSweepSuite = async (context: SuiteContext): Promise<void> => {
   const [killedInStep, killedLate, stillHeld, holdExpired] = await Promise.all(
     SWEPT_NAMESPACES.map((name) => prepareWatchedRelease(context, name)),
   );
-  if (!killedInStep || !killedLate || !stillHeld || !holdExpired) throw new Error('four shops were to be opened');
+  if (!killedInStep || !killedLate || !stillHeld || !holdExpired) throw new Error('expected four test namespaces');
   const firstRuns = await Promise.all([
     runActionOnStack(context, { ...stillHeld.inputs, until: '10' }),
     runActionOnStack(context, { ...holdExpired.inputs, until: '10', hold: '1s' }),
@@ -89,14 +89,17 @@ const runSweepSuite = async (context: SuiteContext): Promise<void> => {
   if (!context.full) for (const sweepRun of runs) expectRunStatus(context, sweepRun, 'accepted', 'swept', 0);
   const statuses = runs.map(({ outputs }) => outputs['status']);
   claims.claim(
-    'the sweep is made',
+    'each sweep ends as accepted',
     statuses.every((status) => status === 'accepted'),
     statuses,
   );
-  claims.note('the sweep of four namespaces', `${((Date.now() - startedAt) / 1000).toFixed(1)} s`);
+  claims.note('time to sweep four namespaces', `${((Date.now() - startedAt) / 1000).toFixed(1)} s`);
   for (const { weights } of [killedInStep, killedLate, stillHeld, holdExpired]) weights.stop();
   const rolledBackAt = killedInStep.weights.held().find(({ from }) => from > startedAt)?.from ?? Number.NaN;
-  claims.note('from its start to the way back of the dead one', `${((rolledBackAt - startedAt) / 1000).toFixed(1)} s`);
+  claims.note(
+    'time from the start of the sweep to the rollback of the orphaned rollout',
+    `${((rolledBackAt - startedAt) / 1000).toFixed(1)} s`,
+  );
 
   expectSweptPhase(context, runs, 'swept-step', 'rolled-back');
   expectSweptPhase(context, runs, 'swept-late', 'promoted');
@@ -104,12 +107,16 @@ const runSweepSuite = async (context: SuiteContext): Promise<void> => {
   expectSweptPhase(context, runs, 'swept-over', 'rolled-back');
   const heldWeight = getCurrentWeight(stillHeld.weights);
   claims.claim(
-    'the one that may wait keeps its weight',
+    'the paused rollout whose `hold` has not expired keeps its weight',
     Math.abs(heldWeight - 0.1) < 0.0005,
     formatSharePercent(heldWeight),
   );
   const expiryNote = getValueAtPath(findSweepEntry(runs, 'swept-over'), 'note');
-  claims.claim('the one whose hold is over is told why', String(expiryNote).includes('not resumed within'), expiryNote);
+  claims.claim(
+    "the sweep's note explains that the other paused rollout was not resumed in time",
+    String(expiryNote).includes('not resumed within'),
+    expiryNote,
+  );
   for (const release of [killedInStep, holdExpired]) {
     expectNoLostRequests(context, await release.opened.traffic.end());
     await expectClusterRestored(context, release.opened, APP_OBJECT_NAMES);
@@ -122,7 +129,7 @@ const runSweepSuite = async (context: SuiteContext): Promise<void> => {
 
 export const sweepSuite: E2eSuite = {
   name: 'sweep',
-  title: 'one sweep of all namespaces makes safe what nobody drives, and leaves alone what may wait',
+  title: 'a sweep recovers orphaned rollouts, and leaves a paused rollout alone until its `hold` expires',
   alone: 'full',
   releases: 4,
   run: runSweepSuite,

@@ -58,10 +58,10 @@ const releaseBothAppsConcurrently = async (
 ): Promise<readonly [ActionRun, ActionRun]> => {
   const cart = startAction(buildAppReleaseInputs(opened, 'cart', '2.0'), context.github.url);
   const endedEarly = cart.done.then((run) =>
-    Promise.reject(new Error(`it ended before it took the lock: ${formatLogTail(run)}`)),
+    Promise.reject(new Error(`the action exited before it took the lock: ${formatLogTail(run)}`)),
   );
   const isLocked = async (): Promise<boolean> => (await context.kube.list(apiPaths.leases(NAMESPACE))).length > 0;
-  await Promise.race([endedEarly, context.kube.until('the lock', isLocked)]);
+  await Promise.race([endedEarly, context.kube.until("the first run's Lease", isLocked)]);
   endedEarly.catch(() => {}); // Once the lock is taken, the run is expected to end.
   // The rejection takes a while, because the duplicate run first watches the lock for a renewal.
   const duplicateRun = runActionOnStack(context, buildAppReleaseInputs(opened, 'cart', '2.0'));
@@ -73,7 +73,7 @@ const releaseBothAppsConcurrently = async (
 const expectAppReachedItsWeights = ({ claims }: SuiteContext, name: string, weightWatch: WeightWatch): void => {
   const reached = weightWatch.held().map(({ weight }) => weight);
   const hasReachedBoth = [0.1, 0.5].every((weight) => reached.some((held) => Math.abs(held - weight) < 0.0005));
-  claims.claim(`${name} went through its own weights`, hasReachedBoth, reached);
+  claims.claim(`${name} reached weights of 10% and 50% on its own route rule`, hasReachedBoth, reached);
 };
 
 const runSharedRouteSuite = async (context: SuiteContext): Promise<void> => {
@@ -90,7 +90,11 @@ const runSharedRouteSuite = async (context: SuiteContext): Promise<void> => {
   for (const [index, weightWatch] of weights.entries())
     expectAppReachedItsWeights(context, APPS[index] ?? '', weightWatch);
   const overlap = Math.min(cartRun.endedAt, payRun.endedAt) - payRun.startedAt;
-  context.claims.claim('both were under way at the same time', overlap > 10_000, `${(overlap / 1000).toFixed(1)} s`);
+  context.claims.claim(
+    'the two rollouts overlap for more than 10 s',
+    overlap > 10_000,
+    `${(overlap / 1000).toFixed(1)} s`,
+  );
   for (const name of APPS) await expectStablePromoted(context, opened, name, buildImageRef(name, '2.0'));
   await expectClusterRestored(context, opened, ['HTTPRoute/shop']);
 
@@ -108,7 +112,7 @@ const runSharedRouteSuite = async (context: SuiteContext): Promise<void> => {
 export const twoRolloutsSuite: E2eSuite = {
   name: 'two',
   title:
-    'two rollouts share a route, at a time and one after another, without touching each other; a Deployment has one rollout at a time',
+    'two Deployments on one route are released concurrently and in sequence, and a second rollout of one is rejected',
   alone: false,
   releases: 2,
   run: runSharedRouteSuite,

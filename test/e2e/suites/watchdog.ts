@@ -63,7 +63,7 @@ const startReleaseWithWatchdog = async (
   await waitWhileActionRuns(
     context,
     action,
-    'the watchdog',
+    "the watchdog's Job",
     async () => (await fetchWatchdogJob(context, namespace, APP)) !== null,
   );
   return { opened, weights, action, pod: await startWatchdogPod(context, namespace, APP) };
@@ -93,7 +93,7 @@ const listWatchdogWrites = (context: SuiteContext, { opened }: WatchdogScene) =>
 const waitUnderLoad = (context: SuiteContext, { opened }: WatchdogScene, ms: number): Promise<void> => {
   const from = Date.now();
   return context.kube.until(
-    'time to pass under load',
+    'the traffic period to end',
     async () => Date.now() - from > ms && (opened.traffic.answers.at(-1)?.sentAt ?? 0) > from + ms - 1000,
     ms + 30_000,
   );
@@ -115,14 +115,22 @@ const expectTrafficOnStable = async (
   const { namespace } = scene.opened.shop;
   const findStableStreakStart = (): number => answers.findLastIndex(({ version }) => version !== STABLE_VERSION) + 1;
   await context.kube.until(
-    `${namespace}: users on stable`,
+    `traffic to return to stable in ${namespace}`,
     async () => answers.length - findStableStreakStart() >= MIN_CONSECUTIVE_STABLE_RESPONSES,
   );
   const from = answers[findStableStreakStart()]?.sentAt ?? Number.NaN;
-  context.claims.figure({ kind: 'latency', what: 'users follow', ms: Math.max(0, Math.round(from - returnedAt)) });
+  context.claims.figure({
+    kind: 'latency',
+    what: 'watchdog write to traffic on stable',
+    ms: Math.max(0, Math.round(from - returnedAt)),
+  });
   await waitUnderLoad(context, scene, 3_000);
   const { share, requests } = measureVersionShare(answers, STABLE_VERSION, from, Date.now());
-  context.claims.claim(`${namespace}: users are on stable`, share === 1, `${formatSharePercent(share)} of ${requests}`);
+  context.claims.claim(
+    `${namespace}: stable serves every request`,
+    share === 1,
+    `${formatSharePercent(share)} of ${requests}`,
+  );
 };
 
 const expectWatchdogActedOnTime = (
@@ -133,22 +141,27 @@ const expectWatchdogActedOnTime = (
   dueMs: number,
 ): void => {
   const elapsedMs = now - killedAt;
-  if (dueMs === WATCHDOG_AFTER_MS) context.claims.figure({ kind: 'latency', what: 'watchdog', ms: elapsedMs });
-  const text = `${(elapsedMs / 1000).toFixed(1)} s, due after ${dueMs / 1000} s`;
+  if (dueMs === WATCHDOG_AFTER_MS)
+    context.claims.figure({ kind: 'latency', what: 'kill to watchdog write', ms: elapsedMs });
+  const text = `${(elapsedMs / 1000).toFixed(1)} s, expected after ${dueMs / 1000} s`;
   context.claims.claim(label, elapsedMs >= dueMs - 12_000 && elapsedMs <= dueMs + SLACK_MS, text);
 };
 
 /** Asserts that the watchdog's pod meets the `restricted` Pod Security level, and that no Service selects it. */
 const expectWatchdogPodIsolated = async (context: SuiteContext, { opened, pod }: WatchdogScene): Promise<void> => {
   const problem = await findPodSecurityViolation(context, pod);
-  context.claims.claim('a namespace of the restricted profile takes its pod', problem === null, problem ?? 'taken');
+  context.claims.claim(
+    "the `restricted` Pod Security level admits the watchdog's pod",
+    problem === null,
+    problem ?? 'admitted',
+  );
   const slices = await context.kube.list(apiPaths.endpointSlices(opened.shop.namespace));
   const pods = slices
     .flatMap((slice) => getArrayAtPath(slice, 'endpoints'))
     .map((endpoint) => getStringAtPath(endpoint, 'targetRef', 'name'));
   const watchdogEndpoints = pods.filter((name) => name.includes('watchdog'));
   context.claims.claim(
-    'no Service sends anything to it',
+    "no Service selects the watchdog's pod",
     watchdogEndpoints.length === 0 && pods.length > 0,
     `${pods.length} endpoints`,
   );
@@ -162,7 +175,7 @@ const expectWatchdogRoleSuffices = (context: SuiteContext, { opened }: WatchdogS
   const verbs = [...new Set(events.map(({ verb, resource }) => `${verb} ${resource}`))];
   const forbiddenRequests = events.filter(({ status }) => status === 403).map(({ verb, uri }) => `${verb} ${uri}`);
   context.claims.claim(
-    'the Role that plan printed is enough for it',
+    'with the Role that `plan` printed, no watchdog request is forbidden',
     forbiddenRequests.length === 0,
     forbiddenRequests.join() || verbs.join(),
   );
@@ -173,7 +186,11 @@ const expectNoWritesWhileRunnerLives = async (context: SuiteContext, scene: Watc
   await waitUnderLoad(context, scene, WATCHDOG_AFTER_MS + 5_000);
   const earlyWrites = listWatchdogWrites(context, scene);
   const isHeld = getCurrentWeight(scene.weights) === 0.5;
-  context.claims.claim('it writes nothing while the runner lives', earlyWrites.length === 0 && isHeld, earlyWrites);
+  context.claims.claim(
+    'the watchdog writes nothing while the runner is alive',
+    earlyWrites.length === 0 && isHeld,
+    earlyWrites,
+  );
 };
 
 /** Kills the runner in the middle of a step, so that the watchdog alone must return traffic to stable. */
@@ -185,21 +202,21 @@ const runKilledInStepCase = async (context: SuiteContext): Promise<void> => {
   if (context.full) await expectNoWritesWhileRunnerLives(context, scene);
   const killedAt = await killRunner(scene);
   await context.kube.until(
-    'the return',
+    'the watchdog to set the weight to 0',
     async () => getCurrentWeight(weights) === 0,
     WATCHDOG_AFTER_MS + SLACK_MS + 30_000,
   );
   const returnedAt = weights.held().at(-1)?.from ?? 0;
   expectWatchdogActedOnTime(
     context,
-    'it returns the traffic of a dead runner',
+    'the watchdog returns traffic to stable on time after the runner is killed',
     killedAt,
     returnedAt,
     WATCHDOG_AFTER_MS,
   );
   const { share } = measureVersionShare(opened.traffic.answers, CANARY_VERSION, killedAt, returnedAt);
   context.claims.claim(
-    'until then the canary keeps its share',
+    'the canary keeps 50% of the traffic until the watchdog acts',
     Math.abs(share - 0.5) < 0.06,
     formatSharePercent(share),
   );
@@ -207,10 +224,14 @@ const runKilledInStepCase = async (context: SuiteContext): Promise<void> => {
   expectWatchdogRoleSuffices(context, scene);
   const { namespace } = opened.shop;
   await context.kube.call('DELETE', `${apiPaths.configMaps(namespace)}/canary-rollout-${APP}`);
-  await context.kube.until('the end of the watchdog', async () => pod.ended() !== null);
-  context.claims.claim('it ends when the state is gone', pod.ended() === 0, formatWatchdogPodStatus(pod));
+  await context.kube.until("the watchdog's pod to exit", async () => pod.ended() !== null);
+  context.claims.claim(
+    'the watchdog exits with 0 when the state ConfigMap is deleted',
+    pod.ended() === 0,
+    formatWatchdogPodStatus(pod),
+  );
   const isGone = async (): Promise<boolean> => (await fetchWatchdogJob(context, namespace, APP)) === null;
-  await context.kube.until('the garbage collector', isGone);
+  await context.kube.until("garbage collection of the watchdog's Job", isGone);
   await finishWatchdogCase(context, scene);
 };
 
@@ -222,10 +243,10 @@ const runKilledAfterCommitCase = async (context: SuiteContext): Promise<void> =>
   const isUpdated = async (): Promise<boolean> =>
     getStringAtPath(await context.kube.get(path), 'spec', 'template', 'spec', 'containers', 0, 'image') ===
     CANARY_IMAGE;
-  await waitWhileActionRuns(context, action, 'the update of stable', isUpdated);
+  await waitWhileActionRuns(context, action, "stable's update to the new image", isUpdated);
   await killRunner(scene);
   await context.kube.until(
-    'its look',
+    'the watchdog to log that rollback is no longer available',
     async () => pod.log().includes('rollback is no longer available'),
     WATCHDOG_AFTER_MS + SLACK_MS + 30_000,
   );
@@ -234,12 +255,12 @@ const runKilledAfterCommitCase = async (context: SuiteContext): Promise<void> =>
   const { share, requests } = measureVersionShare(opened.traffic.answers, CANARY_VERSION, noticedAt, Date.now());
   const attemptedWrites = listWatchdogWrites(context, scene).map(({ status }) => status);
   context.claims.claim(
-    'past the point of no return its one patch is refused',
+    "after the point of no return, the watchdog's only patch is rejected with 422",
     attemptedWrites.join() === '422',
     attemptedWrites,
   );
   context.claims.claim(
-    'and everything stays with the canary',
+    'after the point of no return, the canary keeps all traffic',
     share === 1 && getCurrentWeight(weights) === 1,
     `${formatSharePercent(share)} of ${requests}`,
   );
@@ -256,16 +277,30 @@ const runHoldExpiryCase = async (context: SuiteContext): Promise<void> => {
   const lease = `${apiPaths.leases(namespace)}/canary-rollout-${APP}`;
   const isReleased = async (): Promise<boolean> =>
     getStringAtPath(await context.kube.get(lease), 'spec', 'holderIdentity') === '';
-  await context.kube.until('the end of the job', isReleased, 180_000);
+  await context.kube.until('the runner to release its Lease', isReleased, 180_000);
   const releasedAt = Date.now();
   const run: ActionRun = await action.done;
   expectRunStatus(context, run, 'paused', 'paused', 0);
   await waitUnderLoad(context, scene, releasedAt + WATCHDOG_AFTER_MS + 8_000 - Date.now());
   const held = getCurrentWeight(weights);
-  context.claims.claim('it leaves a rollout alone that was left on purpose', held === 0.5, formatSharePercent(held));
-  await context.kube.until('the end of the hold', async () => getCurrentWeight(weights) === 0, holdMs + SLACK_MS);
+  context.claims.claim(
+    'the watchdog leaves a paused rollout alone until `hold` expires',
+    held === 0.5,
+    formatSharePercent(held),
+  );
+  await context.kube.until(
+    'the watchdog to set the weight to 0 after `hold` expires',
+    async () => getCurrentWeight(weights) === 0,
+    holdMs + SLACK_MS,
+  );
   const returnedAt = weights.held().at(-1)?.from ?? 0;
-  expectWatchdogActedOnTime(context, 'it returns the traffic when the hold has ended', releasedAt, returnedAt, holdMs);
+  expectWatchdogActedOnTime(
+    context,
+    'the watchdog returns traffic to stable on time when `hold` expires',
+    releasedAt,
+    returnedAt,
+    holdMs,
+  );
   await expectTrafficOnStable(context, scene, returnedAt);
   await finishWatchdogCase(context, scene);
 };
@@ -282,12 +317,16 @@ const runReplicasRouterCase = async (context: SuiteContext): Promise<void> => {
   const hasCanaryPods = async (count: number): Promise<boolean> =>
     getNumberAtPath(await context.kube.get(path), 'spec', 'replicas') === count &&
     (getNumberAtPath(await context.kube.get(path), 'status', 'readyReplicas') || 0) === count;
-  await waitWhileActionRuns(context, action, 'the canary pods', () => hasCanaryPods(2));
+  await waitWhileActionRuns(context, action, 'two ready canary pods', () => hasCanaryPods(2));
   const killedAt = await killRunner(scene);
-  await context.kube.until('the return', () => hasCanaryPods(0), WATCHDOG_AFTER_MS + SLACK_MS + 30_000);
+  await context.kube.until(
+    'the watchdog to scale the canary to 0',
+    () => hasCanaryPods(0),
+    WATCHDOG_AFTER_MS + SLACK_MS + 30_000,
+  );
   expectWatchdogActedOnTime(
     context,
-    'with `replicas` it scales the canary to nothing',
+    'with `route: replicas`, the watchdog scales the canary to 0 on time',
     killedAt,
     Date.now(),
     WATCHDOG_AFTER_MS,
@@ -344,10 +383,14 @@ const runRejectedRoutePatchCase = async (context: SuiteContext): Promise<void> =
       'selector',
       'app',
     ) === APP;
-  await context.kube.until('the last resort', selectsStablePods, WATCHDOG_AFTER_MS + SLACK_MS + 30_000);
+  await context.kube.until(
+    "the canary Service to select stable's pods",
+    selectsStablePods,
+    WATCHDOG_AFTER_MS + SLACK_MS + 30_000,
+  );
   expectWatchdogActedOnTime(
     context,
-    'a route that refuses: it points the canary Service at stable',
+    "if the route rejects its patches, the watchdog points the canary Service at stable's pods on time",
     killedAt,
     Date.now(),
     WATCHDOG_AFTER_MS,
@@ -355,12 +398,12 @@ const runRejectedRoutePatchCase = async (context: SuiteContext): Promise<void> =
   await expectTrafficOnStable(context, scene, Date.now());
   const attemptedWrites = listWatchdogWrites(context, scene).map(({ resource, status }) => `${resource} ${status}`);
   context.claims.claim(
-    'the route was asked three times',
+    'the watchdog tries to patch the route three times',
     attemptedWrites.filter((write) => write === 'httproutes 422').length === 3,
     attemptedWrites,
   );
   context.claims.claim(
-    'and keeps its weight',
+    'the route that rejects the patches keeps its 50% weight',
     getCurrentWeight(weights) === 0.5,
     formatSharePercent(getCurrentWeight(weights)),
   );
@@ -369,7 +412,8 @@ const runRejectedRoutePatchCase = async (context: SuiteContext): Promise<void> =
 
 export const watchdogSuite: E2eSuite = {
   name: 'watchdog',
-  title: 'the Job in the cluster returns the traffic of a dead runner, and of nobody else',
+  title:
+    'the watchdog Job returns traffic to stable when the runner dies, but not while it is alive or paused on purpose',
   alone: false,
   run: async (context) => {
     const cases = context.full
@@ -383,6 +427,7 @@ export const watchdogSuite: E2eSuite = {
       : [runKilledInStepCase];
     const results = await Promise.allSettled(cases.map((run) => run(context)));
     for (const result of results)
-      if (result.status === 'rejected') context.claims.claim('each case runs to its end', false, String(result.reason));
+      if (result.status === 'rejected')
+        context.claims.claim('every case finishes without an exception', false, String(result.reason));
   },
 };

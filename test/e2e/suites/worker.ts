@@ -74,7 +74,7 @@ const runWorkerSuite = async (context: SuiteContext): Promise<void> => {
   const failedJobs = opened.traffic.answers.filter(({ code }) => code !== 200);
   expectRunStatus(context, badRun, 'rolled-back', 'metric-failed', 1);
   const hasOnlyCanaryFailed = failedJobs.length > 0 && failedJobs.every(({ version }) => version === '2.0-bad50');
-  context.claims.claim('only the bad canary failed jobs', hasOnlyCanaryFailed, `${failedJobs.length} jobs`);
+  context.claims.claim('only the bad canary failed queue jobs', hasOnlyCanaryFailed, `${failedJobs.length} jobs`);
   await expectClusterRestored(context, opened, ['Deployment/mailer']);
 
   const run = await runActionOnStack(context, inputs);
@@ -82,14 +82,14 @@ const runWorkerSuite = async (context: SuiteContext): Promise<void> => {
   expectRunStatus(context, run, 'promoted', 'completed', 0);
   expectNoLostRequestsSince(context, opened, run.startedAt, '2.0-bad50');
   const jobs = report.versions['2.0']?.total ?? 0;
-  context.claims.claim('the new version did work', jobs > 0, `${jobs} jobs`);
+  context.claims.claim('the new version processed queue jobs', jobs > 0, `${jobs} jobs`);
   await expectStablePromoted(context, opened, 'mailer', buildImageRef('mailer', '2.0'));
   await expectClusterRestored(context, opened, []);
 };
 
 export const workerSuite: E2eSuite = {
   name: 'worker',
-  title: 'a queue worker without a Service is released by the number of pods',
+  title: 'a queue worker without a Service is released with pod counts as weights',
   alone: false,
   run: runWorkerSuite,
 };

@@ -1,4 +1,4 @@
-# As people write it: no preStop hook, the default strategy and grace period. scene.ts fills in the ${…}.
+# A typical Deployment: no preStop hook, the default strategy and grace period. scene.ts fills in the ${…}.
 apiVersion: apps/v1
 kind: Deployment
 metadata: { name: checkout }

@@ -1,4 +1,4 @@
-# The users. scene.ts fills in the ${…}.
+# The client pod that simulates users. scene.ts fills in the ${…}.
 apiVersion: v1
 kind: Pod
 metadata: { name: client }

@@ -1,4 +1,4 @@
-# What a whole release needs beyond docs/account.yaml.
+# The RBAC permissions that a whole release needs beyond docs/account.yaml.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata: { name: application }

@@ -63,14 +63,14 @@ export const startContour = memoizePerStack(async (stack: Stack): Promise<MeshDa
   await installCrdFolder(stack, 'contour');
   startContourController(stack);
   await processes.until(
-    'contour ready',
+    'Contour to be ready',
     () => isLoopbackEndpointOk(PORT.contourHttp, '/healthz'),
     MESH_START_TIMEOUT_MS,
   );
   const flags = ['--service-cluster', 'contour', '--service-node', 'contour-envoy'];
   startEnvoy(stack, 'contour-envoy', await writeEnvoyBootstrap(stack), flags);
   await processes.until(
-    'the gateway of Contour ready',
+    "Contour's Envoy to be ready",
     () => isLoopbackEndpointOk(PORT.contourEnvoy, '/ready'),
     MESH_START_TIMEOUT_MS,
   );

@@ -64,10 +64,14 @@ export const startIstio = memoizePerStack(async (stack: Stack): Promise<IstioDat
   await installCrdFolder(stack, 'istio');
   await applyStackObjects(stack, buildIstioGatewayObjects());
   startIstiod(stack);
-  await processes.until('istiod ready', () => isLoopbackEndpointOk(PORT.istiodHttp, '/ready'), MESH_START_TIMEOUT_MS);
+  await processes.until(
+    'istiod to be ready',
+    () => isLoopbackEndpointOk(PORT.istiodHttp, '/ready'),
+    MESH_START_TIMEOUT_MS,
+  );
   startEnvoy(stack, 'istio-envoy', writeStackConfigFile(stack, 'istio-envoy.json', buildIstioEnvoyBootstrap()));
   await processes.until(
-    'the gateway of Istio ready',
+    "Istio's gateway to be ready",
     () => isLoopbackEndpointOk(PORT.istioEnvoy, '/ready'),
     MESH_START_TIMEOUT_MS,
   );

@@ -58,7 +58,7 @@ const createAdmissionRejectionRunner =
       inputs: { image: '', manifest: MANIFEST_FILE },
       reasonCode: 'refused-by-cluster',
       text,
-      does: 'sends a pod as a dry run, and says why it is refused',
+      does: 'creates a pod as a dry run, and reports why admission rejects it',
       ...setupOverrides,
     });
 
@@ -142,13 +142,13 @@ export const admissionCases: readonly ClusterCase[] = [
     name: 'sidecar',
     what: 'a mutating webhook that injects a sidecar into every pod',
     isShort: true,
-    run: createSidecarInjectionRunner({}, 'releases, and leaves the sidecar out of the comparison', []),
+    run: createSidecarInjectionRunner({}, 'releases, and ignores the injected sidecar when it compares the pods', []),
   },
   {
     check: 'sidecars',
     name: 'sidecar-of-stable',
-    what: "a mutating webhook that chooses pods by a label of stable's",
-    run: createSidecarInjectionRunner({ app: 'checkout' }, 'warns that the canary is without it', [
+    what: "a mutating webhook that selects pods by one of stable's labels",
+    run: createSidecarInjectionRunner({ app: 'checkout' }, 'warns that the canary gets no sidecar', [
       "Stable's pods have mesh-proxy injected, but the canary's would not",
     ]),
   },

@@ -97,13 +97,13 @@ const simulateLoadIncrease = async (
   { kube, namespace }: ClusterCaseContext,
   { copies }: ScalingHistory,
 ): Promise<void> => {
-  await kube.until('half of the traffic on the canary', async () => {
+  await kube.until('a canary weight of 50%', async () => {
     const route = await kube.get(`${apiPaths.httpRoutes(namespace)}/checkout`);
     const [rule] = getArrayAtPath(route, 'spec', 'rules');
     return getNumberAtPath(getArrayAtPath(rule, 'backendRefs')[1], 'weight') === 50;
   });
   await kube.merge(`${apiPaths.deployments(namespace)}/checkout`, { spec: { replicas: RAISED_REPLICAS } });
-  await kube.until("half of stable's pods on the canary", async () =>
+  await kube.until("the canary HPA's minReplicas to reach half of the full load's pods", async () =>
     copies.includes(Math.ceil(FULL_LOAD_REPLICAS / 2)),
   );
   await annotateStateWithCommand(kube, namespace, 'promote');
@@ -112,16 +112,19 @@ const simulateLoadIncrease = async (
 const expectMinReplicasHeld = ({ claims }: ClusterCaseContext, { minimums, sizes, ready }: ScalingHistory): void => {
   const distinctMinimums = [...new Set(minimums)];
   claims.claim(
-    'the minimum is held at the number of pods at the start',
+    "the HPA's minReplicas is pinned to stable's initial replica count",
     distinctMinimums.includes(INITIAL_REPLICAS),
     `minReplicas was ${distinctMinimums.join(', ')}`,
   );
   const fewestPods = Math.min(...sizes, ...ready);
-  claims.claim('stable is never below its start', fewestPods >= INITIAL_REPLICAS, `at least ${fewestPods} pods`);
+  claims.claim(
+    'stable never has fewer pods than at the start',
+    fewestPods >= INITIAL_REPLICAS,
+    `at least ${fewestPods} pods`,
+  );
 };
 
-const HPA_DESCRIPTION =
-  'an HPA on stable (min 1, max 8). The stack serves no metrics, so its controller keeps to the bounds alone';
+const HPA_DESCRIPTION = 'an HPA on stable (min 1, max 8) without resource metrics, so it only enforces its bounds';
 
 const runHpaPromotion = async (context: ClusterCaseContext): Promise<ClusterCaseOutcome> => {
   const history = createScalingHistory();
@@ -129,7 +132,7 @@ const runHpaPromotion = async (context: ClusterCaseContext): Promise<ClusterCase
     foreign: [buildHpa(context.namespace)],
     version: '2.0',
     expect: 'promoted',
-    does: 'holds its minimum, gives the canary a copy, puts the old value back',
+    does: 'pins minReplicas, copies the HPA for the canary, and then restores minReplicas',
     // This case also changes stable's replica count.
     onlyImage: false,
     inputs: { interval: '60s' },
@@ -140,7 +143,7 @@ const runHpaPromotion = async (context: ClusterCaseContext): Promise<ClusterCase
   expectMinReplicasHeld(context, history);
   const canaryMinimums = [...new Set(history.copies)];
   context.claims.claim(
-    "the canary's own minimum follows the step, stable that grows, and the promotion",
+    "the canary HPA's minReplicas follows the weight, stable's scale-up and the promotion",
     // A poll may or may not see 3, which is half of stable while it grows from 5 pods to 7.
     ['1,2,3,4,7', '1,2,4,7'].includes(canaryMinimums.join()),
     `minReplicas was ${canaryMinimums.join(', ')}`,
@@ -149,7 +152,7 @@ const runHpaPromotion = async (context: ClusterCaseContext): Promise<ClusterCase
   const [container] = getArrayAtPath(stable, 'spec', 'template', 'spec', 'containers');
   const stableDescription = `${getStringAtPath(container, 'image')} with ${getNumberAtPath(stable, 'spec', 'replicas')} pods`;
   context.claims.claim(
-    'stable has the new image and the pods for the whole load',
+    'stable has the new image, and enough pods for the full load',
     stableDescription.endsWith(`:2.0 with ${FULL_LOAD_REPLICAS} pods`),
     stableDescription,
   );
@@ -162,7 +165,7 @@ const runHpaRollback = async (context: ClusterCaseContext): Promise<ClusterCaseO
     foreign: [buildHpa(context.namespace)],
     version: '2.0-bad',
     expect: 'rolled-back',
-    does: 'holds its minimum, and puts the old value back',
+    does: 'pins minReplicas, and then restores it',
     inputs: { interval: '60s' },
     meanwhile: (_opened, action) => recordScalingHistory(context, history, action),
   });
@@ -182,7 +185,7 @@ const runHpaWithReplicasRouter = async (context: ClusterCaseContext): Promise<Cl
     ],
     version: '2.0',
     expect: 'promoted',
-    does: 'holds its minimum and maximum',
+    does: 'pins minReplicas and maxReplicas',
     text: 'does not autoscale until the rollout ends',
     inputs: { route: 'replicas', weights: '25' },
     meanwhile: (_opened, action) => recordScalingHistory(context, history, action),
@@ -190,7 +193,7 @@ const runHpaWithReplicasRouter = async (context: ClusterCaseContext): Promise<Cl
   expectMinReplicasHeld(context, history);
   const isMaximumHeld = history.maximums.includes(INITIAL_REPLICAS);
   context.claims.claim(
-    'the maximum is held too',
+    "the HPA's maxReplicas is pinned to stable's initial replica count",
     isMaximumHeld,
     `maxReplicas was ${[...new Set(history.maximums)].join(', ')}`,
   );
@@ -213,14 +216,14 @@ const createKedaCaseRunner =
       foreign: [buildScaledObject(namespace, { team: 'shop' })],
       version,
       expect,
-      does: 'pauses KEDA by its annotation while the rollout runs',
+      does: 'pauses KEDA with its annotation during the rollout',
       text: 'does not autoscale until the rollout ends',
       ...(expect === 'rolled-back' ? { inputs: { interval: '60s' } } : {}),
       meanwhile: watchPausedAnnotation,
     });
     const transitions = pausedValues.filter((value, index) => value !== pausedValues[index - 1]).join(', ');
     claims.claim(
-      'KEDA is paused for the time of the rollout',
+      'KEDA is paused during the rollout, and unpaused afterwards',
       /^(absent, )?true, absent$/.test(transitions),
       transitions,
     );
@@ -244,7 +247,7 @@ const runVpaCase = (context: ClusterCaseContext): Promise<ClusterCaseOutcome> =>
     ],
     version: '2.0',
     expect: 'promoted',
-    does: 'warns that it may restart pods, and sizes stable only',
+    does: 'warns that the VPA may restart pods, and resizes only stable',
     text: 'updateMode Recreate',
   });
 
@@ -257,7 +260,7 @@ export const autoscalingCases: readonly ClusterCase[] = [
   {
     check: 'autoscaling',
     name: 'hpa-good',
-    what: `${HPA_DESCRIPTION}; load is played by scaling stable from 3 to 5`,
+    what: `${HPA_DESCRIPTION}; scaling stable from 3 to 5 simulates more load`,
     isShort: true,
     run: runHpaPromotion,
   },
@@ -280,7 +283,7 @@ export const autoscalingCases: readonly ClusterCase[] = [
   {
     check: 'autoscaling',
     name: 'hpa-on-canary',
-    what: "an HPA on a Deployment of the canary's name",
+    what: "an HPA that targets a Deployment with the canary's name",
     run: createAutoscalerRejectionRunner(
       (namespace) => [
         buildHpa(
@@ -295,19 +298,19 @@ export const autoscalingCases: readonly ClusterCase[] = [
   {
     check: 'autoscaling',
     name: 'scaled-object-good',
-    what: 'a KEDA ScaledObject on stable (a minimal definition of ours; no KEDA runs)',
+    what: 'a KEDA ScaledObject on stable (stub CRD; KEDA is not running)',
     run: createKedaCaseRunner('2.0', 'promoted'),
   },
   {
     check: 'autoscaling',
     name: 'scaled-object-bad',
-    what: 'a KEDA ScaledObject on stable (a minimal definition of ours; no KEDA runs)',
+    what: 'a KEDA ScaledObject on stable (stub CRD; KEDA is not running)',
     run: createKedaCaseRunner('2.0-bad', 'rolled-back'),
   },
   {
     check: 'autoscaling',
     name: 'scaled-object-elsewhere',
-    what: 'a KEDA ScaledObject that is paused at 1 pod, where stable has 3',
+    what: 'a KEDA ScaledObject that is paused at 1 pod, while stable has 3',
     run: createAutoscalerRejectionRunner(
       (namespace) => [buildScaledObject(namespace, { [KEDA_PAUSED_REPLICAS_ANNOTATION]: '1' })],
       'KEDA is about to scale it',
@@ -316,7 +319,7 @@ export const autoscalingCases: readonly ClusterCase[] = [
   {
     check: 'vertical-autoscaler',
     name: 'vpa',
-    what: 'a VerticalPodAutoscaler on stable that restarts pods (a minimal definition of ours)',
+    what: 'a VerticalPodAutoscaler on stable that restarts pods (stub CRD)',
     run: runVpaCase,
   },
 ];

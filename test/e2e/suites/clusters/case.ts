@@ -45,9 +45,9 @@ export interface ClusterCaseContext extends SuiteContext {
 
 /** A case's row in the suite's results table. */
 export interface ClusterCaseOutcome {
-  /** The action's behaviour, such as `refuses before the first write`. */
+  /** The action's behaviour, such as `rejects the release before the first write`. */
   readonly does: string;
-  /** The result of the run, such as "refused `policy-mismatch`" or `promoted, 0 of 5210 lost`. */
+  /** The result of the run, such as "rejected `policy-mismatch`" or `promoted, 0 of 5210 lost`. */
   readonly outcome: string;
   /** The override that the case tried, such as an `allow` entry, and its result. Empty if it tried none. */
   readonly override: string;
@@ -88,7 +88,7 @@ export interface RejectionSetup extends ClusterSetup {
   readonly text: string | readonly string[];
   /** A text that must not appear in the action's output. */
   readonly unsaid?: string;
-  /** The action's behaviour, for the results table. Defaults to `refuses before the first write`. */
+  /** The action's behaviour, for the results table. Defaults to `rejects the release before the first write`. */
   readonly does?: string;
   /** An `allow` entry. If set, `plan` then runs with it, and must succeed with a warning that has the same texts. */
   readonly allow?: string;
@@ -153,16 +153,16 @@ const expectOutputContains = ({ claims }: SuiteContext, actionRun: ActionRun, te
   const missing = texts.filter((text) => !output.includes(text));
   if (texts.length === 0) return;
   claims.claim(
-    `it says ${texts.map((text) => JSON.stringify(text)).join(', ')}`,
+    `the output contains ${texts.map((text) => JSON.stringify(text)).join(', ')}`,
     missing.length === 0,
-    missing.length === 0 ? 'it does' : { missing, tail: formatLogTail(actionRun) },
+    missing.length === 0 ? 'found' : { missing, tail: formatLogTail(actionRun) },
   );
 };
 
 const expectNoApiWrites = ({ claims, stack }: SuiteContext, shop: E2eShop, label: string): void => {
   const writes = selectWriteEvents(readAuditEvents(stack.auditLog, shop.user)).map(({ verb, uri }) => `${verb} ${uri}`);
   claims.claim(
-    `${label}: nothing is written`,
+    `${label}: the action makes no API writes`,
     writes.length === 0,
     writes.length === 0 ? 'no write in the audit log' : writes,
   );
@@ -191,17 +191,17 @@ export const runRejectionCase = async (
   if (rejection.unsaid !== undefined) {
     const isInOutput = collectOutputText(actionRun).includes(rejection.unsaid);
     context.claims.claim(
-      `it does not say "${rejection.unsaid}"`,
+      `the output does not contain "${rejection.unsaid}"`,
       !isInOutput,
-      isInOutput ? formatLogTail(actionRun) : 'it does not',
+      isInOutput ? formatLogTail(actionRun) : 'not found',
     );
   }
-  expectNoApiWrites(context, shop, 'refused');
+  expectNoApiWrites(context, shop, 'rejected');
   const override =
     rejection.allow === undefined ? '' : await runPlanWithAllow(context, shop, inputs, rejection, rejection.allow);
   expectExistingObjectsUnchanged(context.claims, before, await snapshotAllKinds(context, shop), []);
-  const does = rejection.does ?? 'refuses before the first write';
-  return { does, outcome: `refused \`${actionRun.outputs['reason-code']}\``, override };
+  const does = rejection.does ?? 'rejects the release before the first write';
+  return { does, outcome: `rejected \`${actionRun.outputs['reason-code']}\``, override };
 };
 
 const runPlanWithAllow = async (

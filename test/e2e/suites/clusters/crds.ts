@@ -38,7 +38,7 @@ const buildMinimalCrd = ({ kind, apiVersion, plural }: KindDescriptor): object =
 };
 
 /** The note that is printed below the results table. */
-export const STUBBED_KINDS_NOTE = `real objects of minimal definitions of ours, on which no controller acts: ${STUBBED_KINDS.map(({ kind }) => kind).join(', ')}`;
+export const STUBBED_KINDS_NOTE = `these kinds use stub CRDs, and no controller reconciles them: ${STUBBED_KINDS.map(({ kind }) => kind).join(', ')}`;
 
 /** Installs CRDs that clusters commonly have and the stack lacks. Resolves when the API server serves all of them. */
 export const installCommonCrds = async ({ kube, stack }: SuiteContext): Promise<void> => {
@@ -49,7 +49,7 @@ export const installCommonCrds = async ({ kube, stack }: SuiteContext): Promise<
   ]);
   for (const { kind } of CUSTOM_KINDS) {
     await kube.until(
-      `${kind} served`,
+      `the API server to serve ${kind}`,
       async () => (await kube.call('GET', getCollectionPath(kind, 'default'))).status === 200,
     );
   }

@@ -110,7 +110,7 @@ const simulateFluxReconcile = async ({ kube, namespace }: ClusterCaseContext, im
   );
   const path = `${apiPaths.deployments(namespace)}/checkout?fieldManager=kustomize-controller&force=true`;
   const { status } = await kube.call('PATCH', path, { ...rest, metadata }, 'application/apply-patch+yaml');
-  await kube.until(`stable on ${image}`, async () => {
+  await kube.until(`stable to run ${image}`, async () => {
     const { spec, status: deploymentStatus } = await kube.get(`${apiPaths.deployments(namespace)}/checkout`);
     const { updatedReplicas = 0, readyReplicas = 0 } = (deploymentStatus ?? {}) as Record<string, number>;
     return JSON.stringify(spec).includes(image) && updatedReplicas === 3 && readyReplicas === 3;
@@ -138,7 +138,7 @@ const runUntilPromotionCase = async (context: ClusterCaseContext): Promise<Clust
     const pausedRun = await runActionOnStack(context, { ...inputs, ...shortStepInputs, until: 'promotion' });
     expectRunStatus(context, pausedRun, 'paused', 'paused', 0);
     const status = await simulateFluxReconcile(context, image);
-    context.claims.claim('its controller updates stable', status === 200, status);
+    context.claims.claim('the simulated Flux apply updates stable', status === 200, status);
     const { prometheus = '', kubeconfig = '' } = inputs;
     const { namespace } = shop;
     const resumeInputs = { command: 'resume', deployment: 'checkout', namespace, kubeconfig, prometheus };
@@ -150,7 +150,7 @@ const runUntilPromotionCase = async (context: ClusterCaseContext): Promise<Clust
     expectExistingObjectsUnchanged(context.claims, before, await snapshotAllKinds(context, shop), [STABLE_KEY]);
     await expectStablePromoted(context, { shop, before, traffic }, 'checkout', image);
     const outcome = `paused, then ${resumedRun.outputs['status']}, ${countLostRequests(report)} of ${report.sent} lost`;
-    return { does: 'leaves stable to its owner, and finishes', outcome, override: '`until: promotion`' };
+    return { does: 'lets Flux update stable, and then finishes the rollout', outcome, override: '`until: promotion`' };
   } finally {
     leaveGate();
   }
@@ -168,7 +168,7 @@ const REPLICAS_ROUTER_INPUTS = { route: 'replicas', weights: '5, 50' };
 const OWNERSHIP_CASES: readonly Omit<ClusterCase, 'check'>[] = [
   {
     name: 'gitops-argo-cd',
-    what: 'a Deployment that Argo CD made and tracks',
+    what: 'a Deployment managed by Argo CD',
     run: createOwnershipRejectionRunner(
       buildArgoCdStableSetup,
       'image is managed by the Argo CD Application shop-prod',
@@ -176,7 +176,7 @@ const OWNERSHIP_CASES: readonly Omit<ClusterCase, 'check'>[] = [
   },
   {
     name: 'gitops-flux',
-    what: 'a Deployment that a Flux Kustomization made',
+    what: 'a Deployment managed by a Flux Kustomization',
     run: createOwnershipRejectionRunner(
       buildFluxStableSetup,
       'image is managed by the Flux Kustomization flux-system/apps',
@@ -184,12 +184,12 @@ const OWNERSHIP_CASES: readonly Omit<ClusterCase, 'check'>[] = [
   },
   {
     name: 'gitops-field-manager',
-    what: 'a Deployment whose image argocd-controller wrote, without any mark',
+    what: 'a Deployment whose image field argocd-controller owns, without a tracking label or annotation',
     run: createOwnershipRejectionRunner(buildFieldManagerOnlySetup, 'image is managed by Argo CD'),
   },
   {
     name: 'gitops-drift',
-    what: 'a Deployment that a Flux Kustomization made',
+    what: 'a Deployment managed by a Flux Kustomization',
     run: (context) =>
       runAllowedReleaseCase(context, 'drift', {
         ...buildFluxStableSetup(context),
@@ -201,7 +201,7 @@ const OWNERSHIP_CASES: readonly Omit<ClusterCase, 'check'>[] = [
   },
   {
     name: 'gitops-drift-bad',
-    what: 'a Deployment that Argo CD made and tracks, and a bad version',
+    what: 'a Deployment managed by Argo CD, and a bad version',
     run: (context) =>
       runAllowedReleaseCase(context, 'drift', {
         ...buildArgoCdStableSetup(context),
@@ -212,42 +212,42 @@ const OWNERSHIP_CASES: readonly Omit<ClusterCase, 'check'>[] = [
   },
   {
     name: 'gitops-until-promotion',
-    what: 'a Deployment that a Flux Kustomization made, and updates once git has the new image',
+    what: 'a Deployment that a Flux Kustomization manages, and updates when git has the new image',
     run: runUntilPromotionCase,
   },
   {
     name: 'gitops-route',
-    what: 'a route that Argo CD made and tracks',
+    what: 'a route managed by Argo CD',
     run: (context) =>
       runReleaseCase(context, {
         ...buildArgoCdRouteSetup(context),
         version: NEW_VERSION_TAG,
         expect: 'promoted',
-        does: 'warns, with what to paste',
+        does: 'warns, and prints the Argo CD setting that ignores the weights',
         text: ['backends are managed by the Argo CD Application shop-prod', 'RespectIgnoreDifferences=true'],
       }),
   },
   {
     name: 'gitops-route-bad',
-    what: 'a route that a Flux Kustomization made, and a bad version',
+    what: 'a route managed by a Flux Kustomization, and a bad version',
     run: (context) =>
       runReleaseCase(context, {
         ...buildOwnedRouteSetup(context, 'kustomize-controller', FLUX_METADATA),
         version: '3.0-bad50',
         expect: 'rolled-back',
-        does: 'warns, with what to paste',
+        does: 'warns, and prints the Flux setting that ignores the weights',
         text: ['backends are managed by the Flux Kustomization flux-system/apps', "- '/spec/rules/0/backendRefs'"],
       }),
   },
   {
     name: 'gitops-helm',
-    what: 'a Deployment of a Helm release',
+    what: 'a Deployment managed by Helm',
     run: (context) =>
       runReleaseCase(context, {
         ...buildHelmStableSetup(context),
         version: NEW_VERSION_TAG,
         expect: 'promoted',
-        does: 'tells what the next upgrade does',
+        does: 'warns that the next `helm upgrade` restores the old version',
         text: `the next \`helm upgrade\` restores the old version`,
       }),
   },
@@ -256,7 +256,7 @@ const OWNERSHIP_CASES: readonly Omit<ClusterCase, 'check'>[] = [
 const ROUNDING_CASES: readonly Omit<ClusterCase, 'check'>[] = [
   {
     name: 'rounding',
-    what: 'three stable pods, and 5 % asked of `route: replicas`',
+    what: 'three stable pods, and a 5% weight with `route: replicas`',
     run: (context) =>
       runRejectionCase(context, {
         objects: buildReplicasRouterObjects(context),
@@ -268,14 +268,14 @@ const ROUNDING_CASES: readonly Omit<ClusterCase, 'check'>[] = [
   },
   {
     name: 'rounding-allowed',
-    what: 'three stable pods, and 5 % asked of `route: replicas`',
+    what: 'three stable pods, and a 5% weight with `route: replicas`',
     run: (context) =>
       runAllowedReleaseCase(context, 'rounding', {
         objects: buildReplicasRouterObjects(context),
         inputs: REPLICAS_ROUTER_INPUTS,
         version: NEW_VERSION_TAG,
         expect: 'promoted',
-        does: 'goes as far as pods can, with a warning',
+        does: 'rounds the weight to whole pods, with a warning',
       }),
   },
 ];

@@ -46,7 +46,7 @@ const MAX_RELEASES_UNDER_LOAD = 2;
  */
 const EXTRA_WORKERS = 2;
 
-const TABLE_HEADER = ['check', 'what was in the cluster', 'what we do', 'outcome', 'override tried'];
+const TABLE_HEADER = ['check', 'cluster setup', "action's behaviour", 'outcome', 'override tried'];
 
 /** Prefixes each assertion with the case's name, and counts those that fail. */
 const createCaseAssertions = (
@@ -65,7 +65,7 @@ const createCaseAssertions = (
   return { own: caseClaims, failed: () => failed };
 };
 
-const UNFINISHED_OUTCOME: ClusterCaseOutcome = { does: '', outcome: 'did not end', override: '' };
+const UNFINISHED_OUTCOME: ClusterCaseOutcome = { does: '', outcome: 'did not finish', override: '' };
 
 const runClusterCase = async (
   context: Omit<ClusterCaseContext, 'namespace'>,
@@ -74,11 +74,15 @@ const runClusterCase = async (
   const { own: caseClaims, failed } = createCaseAssertions(context.claims, name);
   const namespace = `clusters-${name}`;
   const outcome = await run({ ...context, claims: caseClaims, namespace }).catch((error: unknown) => {
-    caseClaims.claim('it runs to its end', false, error instanceof Error ? `${error.stack}` : String(error));
+    caseClaims.claim(
+      'the case finishes without an exception',
+      false,
+      error instanceof Error ? `${error.stack}` : String(error),
+    );
     return UNFINISHED_OUTCOME;
   });
   await deleteCostlyObjects(context, namespace);
-  const failures = failed() === 0 ? '' : `, ${failed()} CLAIMS FAILED`;
+  const failures = failed() === 0 ? '' : `, ${failed()} ASSERTIONS FAILED`;
   return [check, what, outcome.does, `${outcome.outcome}${failures}`, outcome.override];
 };
 
@@ -104,7 +108,8 @@ const runCasesConcurrently = async (
 
 export const clustersSuite: E2eSuite = {
   name: 'clusters',
-  title: 'what is usually in a cluster: each check refused before the first write, or handled without harm',
+  title:
+    'pre-flight either rejects each common cluster setup before the first write, or releases without losing requests',
   alone: 'full',
   releases: MAX_RELEASES_UNDER_LOAD,
   components: ['meshes'],
@@ -112,12 +117,12 @@ export const clustersSuite: E2eSuite = {
     const { claims, only } = context;
     const unknownNames = only.filter((name) => !CASES.some((clusterCase) => clusterCase.name === name));
     claims.claim(
-      'every case asked for is known',
+      'every name in --only is a known case',
       unknownNames.length === 0,
       unknownNames.length === 0 ? 'yes' : unknownNames,
     );
     const names = CASES.map(({ name }) => name);
-    claims.claim('every case has a name of its own', new Set(names).size === names.length, `${names.length} cases`);
+    claims.claim('case names are unique', new Set(names).size === names.length, `${names.length} cases`);
     await installCommonCrds(context);
     const rows = await runCasesConcurrently(context, selectCases(context));
     claims.print(`\n${formatAlignedTable([TABLE_HEADER, ...rows])}\n\n${STUBBED_KINDS_NOTE}\n`);

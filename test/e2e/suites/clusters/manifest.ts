@@ -79,7 +79,7 @@ const runManifestPromotion = async (context: ClusterCaseContext): Promise<Cluste
     isDeepStrictEqual(getValueAtPath(container, field), getValueAtPath(expectedContainer, field)),
   );
   context.claims.claim(
-    'stable has what the file says of its container',
+    "stable's container has the image, env and resources from the manifest",
     matchingFields.length === fields.length,
     matchingFields,
   );
@@ -91,7 +91,7 @@ const runManifestRollback = (context: ClusterCaseContext): Promise<ClusterCaseOu
   runReleaseCase(context, {
     version: '2.0-bad50',
     expect: 'rolled-back',
-    does: 'releases the whole pod template, with `image` put in',
+    does: 'releases the whole pod template, with the image from the `image` input',
     foreign: [buildLevelConfigMap(context.namespace)],
     files: buildManifestFiles(context.namespace, 'IMAGE_TAG'),
     inputs: { manifest: MANIFEST_FILE, interval: '20s' },
@@ -134,7 +134,7 @@ const MANIFEST_MISTAKES: readonly (readonly [name: string, what: string, shape: 
       { container: { resources: { requests: { cpu: '2' }, limits: { cpu: '1' } } } },
       'resources.requests',
     ],
-    ['mount', 'a mount without its volume', { podSpec: { volumes: [] } }, 'volumeMounts[0].name'],
+    ['mount', 'a volumeMount without a volume', { podSpec: { volumes: [] } }, 'volumeMounts[0].name'],
     [
       'field',
       '`mountPath` in a volume',
@@ -181,11 +181,11 @@ const createFirstDeployRunner =
     expectRunStatus(context, actionRun, status, isGood ? 'completed' : 'canary-not-ready', isGood ? 0 : 1);
     const reason = actionRun.outputs['reason'] ?? '';
     const expectedText = isGood ? 'there was no canary analysis' : 'was deleted';
-    claims.claim(`it says ${JSON.stringify(expectedText)}`, reason.includes(expectedText), reason);
+    claims.claim(`the reason output contains ${JSON.stringify(expectedText)}`, reason.includes(expectedText), reason);
     const deployments = await kube.list(getCollectionPath('Deployment', namespace));
     const names = deployments.map(({ metadata }) => metadata.name);
     claims.claim(
-      'the Deployment is there if it is ready, and only then',
+      'the Deployment remains only if its pods became ready',
       names.join() === (isGood ? 'checkout' : ''),
       names,
     );
@@ -193,20 +193,24 @@ const createFirstDeployRunner =
       Object.keys({ ...metadata.labels, ...metadata.annotations }),
     );
     claims.claim(
-      'it carries no mark of ours',
+      'the Deployment has no canary-rollout label or annotation',
       !metadataKeys.some((key) => key.includes('canary-rollout')),
       metadataKeys,
     );
     if (isGood) {
       const image = getStringAtPath(deployments[0], 'spec', 'template', 'spec', 'containers', 0, 'image');
-      claims.claim('it runs the image of the file', image === buildImageRef('checkout', version), image);
+      claims.claim(
+        'the Deployment runs the image from the manifest',
+        image === buildImageRef('checkout', version),
+        image,
+      );
     }
     const writes = selectWriteEvents(readAuditEvents(stack.auditLog, shop.user)).map(
       ({ verb, uri }) => `${verb} ${uri}`,
     );
-    claims.note('what was written', writes);
-    const outcome = isGood ? 'promoted, nothing to compare with' : 'rolled back, removed again';
-    return { does: 'creates it from the manifest', outcome, override: '' };
+    claims.note('API writes', writes);
+    const outcome = isGood ? 'promoted without canary analysis' : 'rolled back, Deployment deleted';
+    return { does: 'creates the Deployment from the manifest', outcome, override: '' };
   };
 
 export const manifestClusterCases: readonly ClusterCase[] = [
@@ -214,37 +218,37 @@ export const manifestClusterCases: readonly ClusterCase[] = [
   {
     check: 'manifest',
     name: 'manifest-good',
-    what: 'a manifest with environment from a ConfigMap, and a Service and that ConfigMap beside it',
+    what: 'a manifest with a Service, a ConfigMap, and a Deployment that reads env from the ConfigMap',
     run: runManifestPromotion,
   },
   {
     check: 'manifest',
     name: 'manifest-bad',
-    what: 'the same, with a version that fails half of its requests',
+    what: 'a manifest with a Service, a ConfigMap, and a version that fails half of its requests',
     run: runManifestRollback,
   },
   {
     check: 'manifest',
     name: 'manifest-no-config',
-    what: 'a manifest that names a ConfigMap that is not there',
+    what: 'a manifest that references a missing ConfigMap',
     run: runMissingConfigMapCase,
   },
   {
     check: 'manifest',
     name: 'manifest-selector',
-    what: 'a manifest with another selector than stable has',
+    what: "a manifest whose selector differs from stable's",
     run: runChangedSelectorCase,
   },
   {
     check: 'manifest',
     name: 'manifest-first',
-    what: 'no Deployment yet, and a manifest of it',
+    what: 'a manifest for a Deployment that does not exist yet',
     run: createFirstDeployRunner('2.0', 'promoted'),
   },
   {
     check: 'manifest',
     name: 'manifest-first-crash',
-    what: 'no Deployment yet, and a manifest of it whose pods never become ready',
+    what: 'a manifest for a Deployment that does not exist yet, whose pods never become ready',
     run: createFirstDeployRunner('2.0-crash', 'rolled-back'),
   },
 ];

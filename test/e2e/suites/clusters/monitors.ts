@@ -48,9 +48,9 @@ const expectCopiedServiceSelectsCanary = async (
   ]);
   await action.done;
   for (const stop of stops) stop();
-  claims.claim('the copy is of the type ClusterIP', [...types].join() === 'ClusterIP', [...types].join());
+  claims.claim('the copied Service has type ClusterIP', [...types].join() === 'ClusterIP', [...types].join());
   const hasOnlyCanaryPods = pods.size > 0 && [...pods].every((name) => name.startsWith('checkout-canary-'));
-  claims.claim("its endpoints are the canary's pods, and no others", hasOnlyCanaryPods, [...pods].join(', '));
+  claims.claim("the copied Service's endpoints are only the canary's pods", hasOnlyCanaryPods, [...pods].join(', '));
 };
 
 const runCopiedMetricsServiceCase = (context: ClusterCaseContext): Promise<ClusterCaseOutcome> =>
@@ -58,7 +58,7 @@ const runCopiedMetricsServiceCase = (context: ClusterCaseContext): Promise<Clust
     foreign: buildMetricsServiceAndMonitor(context.namespace),
     version: '2.0',
     expect: 'promoted',
-    does: 'copies the Service for the canary, removed at the end',
+    does: 'copies the Service for the canary, and deletes the copy at the end',
     text: `Service ${context.namespace}/${COPIED_SERVICE_NAME} so that the canary is scraped`,
     meanwhile: (_opened, action) => expectCopiedServiceSelectsCanary(context, action),
   });
@@ -87,13 +87,13 @@ export const monitorCases: readonly ClusterCase[] = [
   {
     check: 'monitors',
     name: 'scraped-service-copied',
-    what: 'a second Service of the type NodePort, and a ServiceMonitor of that alone',
+    what: 'a second Service of type NodePort, and a ServiceMonitor that selects only that Service',
     run: runCopiedMetricsServiceCase,
   },
   {
     check: 'monitors',
     name: 'scraped-service-no-room',
-    what: "a second Service that is scraped, and a quota with room for the canary's Service alone",
+    what: 'a second Service that is scraped, and a quota with no room for a copy of it',
     run: runServiceQuotaCase,
   },
 ];

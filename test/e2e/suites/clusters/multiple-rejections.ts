@@ -37,7 +37,7 @@ export const multipleRejectionCases: readonly ClusterCase[] = [
   {
     check: '–',
     name: 'together',
-    what: 'two policies of stable alone, a quota, an owner in git and the strategy Recreate, all at once',
+    what: 'two policies that cover only stable, a quota, Argo CD ownership and the Recreate strategy, all at once',
     isShort: true,
     run: runMultipleRejectionsCase,
   },

@@ -47,7 +47,7 @@ const buildUnrelatedAppObjects = (namespace: string): readonly KubeObject[] => {
 
 const NEIGHBOURS_DESCRIPTION =
   "another application's Deployment, Service, HPA, NetworkPolicy, PDB, quota, Ingress, ServiceMonitor, Istio policies";
-const EXPECTED_BEHAVIOUR = 'nothing: it is not in the way';
+const EXPECTED_BEHAVIOUR = 'ignores the unrelated objects';
 
 const runPromotionWithNeighbours = (context: ClusterCaseContext) =>
   runReleaseCase(context, {

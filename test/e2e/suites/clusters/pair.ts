@@ -51,7 +51,8 @@ export const expectPairDeploymentRestored = async (
 ): Promise<void> => {
   const { kube, claims, namespace } = context;
   const path = `${getCollectionPath('Deployment', namespace)}/${PAIR_DEPLOYMENT_NAME}`;
-  if (original === undefined) return claims.claim('the pair was there', false, path);
+  if (original === undefined)
+    return claims.claim("the user's canary Deployment existed before the release", false, path);
   const expected: unknown = JSON.parse(
     JSON.stringify(pickUserOwnedFields(original)).replaceAll(
       buildImageRef('checkout', '1.0'),
@@ -61,13 +62,16 @@ export const expectPairDeploymentRestored = async (
   const current = await kube.get(path);
   const isSame = isDeepStrictEqual(pickUserOwnedFields(current), expected);
   claims.claim(
-    `the pair is what it was${version === '1.0' ? '' : ', but for its image'}, and was never deleted`,
+    `the user's canary Deployment is restored${version === '1.0' ? '' : ', except for the new image'}, and was never deleted`,
     isSame,
     isSame
       ? `${getNumberAtPath(current, 'spec', 'replicas')} replicas, ${buildImageRef('checkout', version)}`
       : getValueAtPath(current, 'spec'),
   );
-  await kube.until(`${path} ready`, async () => getNumberAtPath(await kube.get(path), 'status', 'readyReplicas') === 1);
+  await kube.until(
+    `${path} to be ready`,
+    async () => getNumberAtPath(await kube.get(path), 'status', 'readyReplicas') === 1,
+  );
 };
 
 const runPairRelease = async (
@@ -91,9 +95,9 @@ const runPairRelease = async (
 const GOOD_RELEASE = { version: '2.0', expect: 'promoted' } as const;
 const BAD_RELEASE = { version: '2.0-bad', expect: 'rolled-back' } as const;
 const REPLICAS_ROUTER_INPUTS = { route: 'replicas', weights: '25, 50' };
-const EXPECTED_BEHAVIOUR = 'sets its image, scales it, judges it, and gives it back';
-const SHARED_SERVICE_DESCRIPTION = 'two Deployments kept side by side by hand, behind one Service';
-const PRIMARY_SERVICE_DESCRIPTION = 'two Deployments kept side by side by hand; the route leads to the Service of one';
+const EXPECTED_BEHAVIOUR = 'uses the second Deployment as the canary, and then restores it';
+const SHARED_SERVICE_DESCRIPTION = 'two user-managed Deployments behind one Service';
+const PRIMARY_SERVICE_DESCRIPTION = 'two user-managed Deployments, and a route to a Service that selects one of them';
 
 export const pairCases: readonly ClusterCase[] = [
   {
@@ -145,7 +149,7 @@ export const pairCases: readonly ClusterCase[] = [
   {
     check: 'pair',
     name: 'pair-missing',
-    what: 'a pair whose name is written wrong',
+    what: 'a misspelled `canary-deployment`',
     run: (context) =>
       runRejectionCase(context, {
         objects: buildDeploymentPair(context.namespace, PRIMARY_LABELS),

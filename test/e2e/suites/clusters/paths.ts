@@ -55,7 +55,7 @@ const runUnnamedRouteCase = (context: ClusterCaseContext): Promise<ClusterCaseOu
     objects: buildShopWithAdminRoute(context.namespace),
     version: '2.0',
     expect: 'promoted',
-    does: 'warns with the block to paste, measures what comes that way, says "all traffic on the route"',
+    does: 'warns, measures the traffic that bypasses the route, and reports "all traffic on the route"',
     inputs: { route: 'httproute/checkout', interval: '6s' },
     text: [
       "HTTPRoute admin also sends traffic to stable's pods",
@@ -69,7 +69,7 @@ const runUnnamedRouteCase = (context: ClusterCaseContext): Promise<ClusterCaseOu
       await action.done;
       const report = await adminTraffic.end();
       context.claims.claim(
-        'no request of the other route is lost',
+        'no request through the second route is lost',
         countLostRequests(report) === 0,
         formatLostRequests(report),
       );
@@ -126,7 +126,7 @@ const runIngressRouteBypassCase = (context: ClusterCaseContext): Promise<Cluster
     foreign: [buildAdminIngressRoute(context.namespace)],
     version: '2.0',
     expect: 'promoted',
-    does: 'warns, and says "all traffic on the route"',
+    does: 'warns, and reports "all traffic on the route"',
     inputs: { route: 'httproute/checkout' },
     text: ["IngressRoute admin also sends traffic to stable's pods", 'The new version serves all traffic on the route'],
     meanwhile: async (_, action) => {
@@ -142,12 +142,12 @@ const runIngressRouteBypassCase = (context: ClusterCaseContext): Promise<Cluster
       const newVersionCount = responsesBeforeUpdate.filter(({ version }) => version === '2.0').length;
       const isOnlyOldVersion = responsesBeforeUpdate.length > 0 && newVersionCount === 0;
       context.claims.claim(
-        'who comes by the IngressRoute has the old version until stable is updated',
+        'requests through the IngressRoute get the old version until stable is updated',
         isOnlyOldVersion,
-        `${newVersionCount} of ${responsesBeforeUpdate.length} answers were of the new version`,
+        `${newVersionCount} of ${responsesBeforeUpdate.length} responses came from the new version`,
       );
       context.claims.claim(
-        'no request of the IngressRoute is lost',
+        'no request through the IngressRoute is lost',
         countLostRequests(report) === 0,
         formatLostRequests(report),
       );
@@ -168,7 +168,7 @@ const createBothRoutesRunner = (version: string, expect: ReleaseSetup['expect'])
     objects: buildShopWithAdminRoute(context.namespace),
     version,
     expect,
-    does: 'both forward in order, and back at once',
+    does: 'shifts both routes in order, and returns both to stable at once',
     inputs: { route: BOTH_ROUTES, weights: '20, 50' },
     sender: createTwoHostSender,
   });
@@ -190,7 +190,7 @@ const runServiceAndIngressBypassCase = (context: ClusterCaseContext): Promise<Cl
     foreign: buildInternalServiceAndIngress(context.namespace),
     version: '2.0',
     expect: 'promoted',
-    does: 'warns; "all traffic" is not said',
+    does: 'warns, and reports "all traffic on the route"',
     inputs: { service: 'checkout' },
     text: [
       "Service checkout-internal selects stable's pods in addition to Service checkout",
@@ -276,7 +276,12 @@ const createLastStepPromotionRunner =
     );
     const peak = `at most ${extremes.mostPods} pods, stable never below ${extremes.leastStable} of ${REPLICAS}`;
     claims.note('peak pods', peak);
-    claims.claim('it is told', expect === 'rolled-back' || run.log.includes('in place, with the canary at 50%'), peak);
+    const isUpdateLogged = run.log.includes('in place, with the canary at 50%');
+    claims.claim(
+      "the log reports stable's in-place update at 50% for a promotion, and not for a rollback",
+      isUpdateLogged === (expect === 'promoted'),
+      isUpdateLogged ? 'reported' : 'not reported',
+    );
     return { ...outcome, outcome: `${outcome.outcome}; ${peak}` };
   };
 
@@ -284,37 +289,37 @@ export const bypassAndCapacityCases: readonly ClusterCase[] = [
   {
     check: 'other-paths',
     name: 'route-not-named',
-    what: 'a second HTTPRoute to the Service, not named, with 100 requests/s',
+    what: 'a second HTTPRoute to the Service that `route` does not list, with 100 requests/s',
     run: runUnnamedRouteCase,
   },
   {
     check: 'other-paths',
     name: 'other-kind',
-    what: 'an IngressRoute to the Service, beside its HTTPRoute, with 50 requests/s',
+    what: 'an IngressRoute and an HTTPRoute to the same Service, with 50 requests/s on the IngressRoute',
     run: runIngressRouteBypassCase,
   },
   {
     check: 'other-paths',
     name: 'routes-none-named',
-    what: 'two HTTPRoutes to the Service, none named',
+    what: 'two HTTPRoutes to the Service, and no `route` input',
     run: runAmbiguousRouteCase,
   },
   {
     check: 'other-paths',
     name: 'routes-named-good',
-    what: 'two HTTPRoutes to the Service, both named, users on both',
+    what: 'two HTTPRoutes to the Service, both listed in `route`, with traffic on both',
     run: createBothRoutesRunner('2.0', 'promoted'),
   },
   {
     check: 'other-paths',
     name: 'routes-named-bad',
-    what: 'the same with a bad version',
+    what: 'two HTTPRoutes to the Service, both listed in `route`, and a bad version',
     run: createBothRoutesRunner('2.0-bad50', 'rolled-back'),
   },
   {
     check: 'other-paths',
     name: 'service-and-ingress',
-    what: "a second Service of stable's pods, and an Ingress to it",
+    what: "a second Service that selects stable's pods, and an Ingress to it",
     run: runServiceAndIngressBypassCase,
   },
   {
@@ -326,7 +331,7 @@ export const bypassAndCapacityCases: readonly ClusterCase[] = [
   {
     check: 'capacity',
     name: 'last-step-bad',
-    what: 'the same with a bad version',
+    what: '`promote-at: last-step`, and a bad version',
     run: createLastStepPromotionRunner('2.0-bad50', 'rolled-back'),
   },
 ];

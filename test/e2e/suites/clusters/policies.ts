@@ -164,8 +164,12 @@ const createPlannedCopyRunner = (buildPolicy: PolicyBuilder) => async (context: 
   });
   expectRunStatus(context, planRun, 'planned', 'planned', 0);
   const copy = `${object.kind} ${context.namespace}/${object.metadata.name}-canary`;
-  context.claims.claim(`the plan makes ${copy}`, planRun.log.includes(copy), copy);
-  return { does: 'copies it for the canary, removed at the end', outcome: 'planned', override: '' };
+  context.claims.claim(`the plan lists ${copy}`, planRun.log.includes(copy), copy);
+  return {
+    does: 'copies the policy for the canary, and deletes the copy at the end',
+    outcome: 'planned',
+    override: '',
+  };
 };
 
 const COPIED_POLICY_BUILDERS = [
@@ -176,7 +180,7 @@ const COPIED_POLICY_BUILDERS = [
   buildMutualTlsDestinationRule,
 ];
 const COPIED_POLICIES_DESCRIPTION =
-  'NetworkPolicy of stable, NetworkPolicy of its database, PodDisruptionBudget, PodMonitor, DestinationRule';
+  'NetworkPolicies for stable and for its database, a PodDisruptionBudget, a PodMonitor and a DestinationRule';
 
 const createCopiedPoliciesRunner =
   (version: string, expect: 'promoted' | 'rolled-back') => (context: ClusterCaseContext) =>
@@ -184,7 +188,7 @@ const createCopiedPoliciesRunner =
       foreign: COPIED_POLICY_BUILDERS.map((buildPolicy) => buildPolicy(context.namespace)),
       version,
       expect,
-      does: 'copies them for the canary, removed at the end',
+      does: 'copies the policies for the canary, and deletes the copies at the end',
       text: ['Copying ', 'NetworkPolicy'],
     });
 
@@ -194,7 +198,7 @@ const runCopiedServiceMonitorCase = (context: ClusterCaseContext) =>
     foreign: [buildServiceMonitor(context.namespace)],
     version: '2.0',
     expect: 'promoted',
-    does: 'copies it for the canary Service, removed at the end',
+    does: 'copies the ServiceMonitor for the canary Service, and deletes the copy at the end',
   });
 
 const ALLOWED_POLICIES =
@@ -205,7 +209,7 @@ const runAllowedPoliciesCase = (context: ClusterCaseContext) =>
     foreign: COPIED_POLICY_BUILDERS.map((buildPolicy) => buildPolicy(context.namespace)),
     version: '2.0',
     expect: 'promoted',
-    does: 'goes on with a warning for each',
+    does: 'releases, with a warning for each policy',
     text: CANARY_NOT_SELECTED_TEXT,
   });
 
@@ -232,7 +236,7 @@ const runCanaryAlreadyCoveredCase = (context: ClusterCaseContext) => {
     ],
     version: '2.0',
     expect: 'promoted',
-    does: 'nothing: the canary is covered',
+    does: 'copies nothing, because the policies already cover the canary',
   });
 };
 
@@ -266,7 +270,7 @@ export const policyCases: readonly ClusterCase[] = [
   buildPolicyCase(
     'gateway-policies',
     'hashed-weights',
-    'a BackendTrafficPolicy that hashes clients',
+    'a BackendTrafficPolicy with consistent hashing',
     createPolicyRejectionRunner(buildConsistentHashPolicy, 'ignore weights'),
   ),
   buildPolicyCase(
@@ -340,14 +344,14 @@ export const policyCases: readonly ClusterCase[] = [
   buildPolicyCase(
     'monitors',
     'service-monitor-copied',
-    'a ServiceMonitor by a label that is never copied',
+    'a ServiceMonitor that selects a label that the canary Service does not get',
     runCopiedServiceMonitorCase,
   ),
   buildPolicyCase('network-policies', 'policies-allowed', COPIED_POLICIES_DESCRIPTION, runAllowedPoliciesCase),
   buildPolicyCase(
     'disruption-budgets',
     'policies-covered',
-    "policies for everybody, and the canary's own budget",
+    'policies that cover all pods, and a separate PodDisruptionBudget for the canary',
     runCanaryAlreadyCoveredCase,
   ),
 ];

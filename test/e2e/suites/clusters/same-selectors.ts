@@ -89,17 +89,19 @@ const expectControllersUndisturbed = (
     .filter(([, ownerNames]) => ownerNames.size > 1)
     .map(([name, ownerNames]) => `${name}: ${[...ownerNames].join(', ')}`);
   claims.claim(
-    'no ReplicaSet and no pod changes its owner',
+    'no ReplicaSet or pod changes its owner',
     owners.size > STABLE_REPLICAS && reownedObjects.length === 0,
     reownedObjects.length === 0 ? `${owners.size} objects` : reownedObjects,
   );
-  claims.claim("stable keeps its number of pods beside the canary's", [...sizes].join() === `${STABLE_REPLICAS}`, [
-    ...sizes,
+  claims.claim("stable's replica count does not change", [...sizes].join() === `${STABLE_REPLICAS}`, [...sizes]);
+  claims.claim(
+    "the HPA's minReplicas and maxReplicas are both pinned",
+    bounds.has(`${STABLE_REPLICAS} to ${STABLE_REPLICAS}`),
+    [...bounds],
+  );
+  claims.claim('the PodDisruptionBudget counts the pods of both versions', Math.max(...budgeted) > STABLE_REPLICAS, [
+    ...budgeted,
   ]);
-  claims.claim('both bounds of the autoscaler are held', bounds.has(`${STABLE_REPLICAS} to ${STABLE_REPLICAS}`), [
-    ...bounds,
-  ]);
-  claims.claim('the budget counts the pods of both sides', Math.max(...budgeted) > STABLE_REPLICAS, [...budgeted]);
 };
 
 type ExpectedRelease = Pick<ReleaseSetup, 'version' | 'expect'>;
@@ -113,7 +115,7 @@ const createSameSelectorRunner =
       ...expected,
       foreign: buildHpaAndDisruptionBudget(namespace),
       objects: [...buildStandardShopObjects(namespace), ...(isPair ? [buildPairDeployment(namespace)] : [])],
-      does: 'runs both side by side, and holds the autoscaler',
+      does: 'runs both versions behind one Service, and pins the HPA',
       inputs: { route: 'replicas', weights: '25, 50', ...(isPair && { 'canary-deployment': PAIR_DEPLOYMENT_NAME }) },
       except: isPair ? [`Deployment/${PAIR_DEPLOYMENT_NAME}`] : [],
       meanwhile: (_opened, action) => recordControllerHistory(context, history, action),
@@ -132,8 +134,8 @@ const createSameSelectorRunner =
 const GOOD_RELEASE: ExpectedRelease = { version: '2.0', expect: 'promoted' };
 const BAD_RELEASE: ExpectedRelease = { version: '2.0-bad', expect: 'rolled-back' };
 const SHARED_SELECTOR_DESCRIPTION =
-  'Service and Deployment with one selector, an HPA and a PodDisruptionBudget, with route: replicas';
-const PAIR_DESCRIPTION = `${SHARED_SELECTOR_DESCRIPTION}; a second Deployment of that selector is kept by hand`;
+  'a Service and a Deployment with the same selector, an HPA and a PodDisruptionBudget, with route: replicas';
+const PAIR_DESCRIPTION = `${SHARED_SELECTOR_DESCRIPTION}; a second, user-managed Deployment has that selector too`;
 
 export const sameSelectorCases: readonly ClusterCase[] = [
   {

@@ -56,7 +56,7 @@ const describeChangedFields = (original: KubeObject, current: KubeObject): reado
       .filter((key) => !isDeepStrictEqual(getValueAtPath(before, section, key), getValueAtPath(after, section, key)))
       .map(
         (key) =>
-          `${section}.${key}: ${JSON.stringify(getValueAtPath(before, section, key))} is ${JSON.stringify(getValueAtPath(after, section, key))}`,
+          `${section}.${key}: ${JSON.stringify(getValueAtPath(before, section, key))} changed to ${JSON.stringify(getValueAtPath(after, section, key))}`,
       ),
   );
 };
@@ -76,7 +76,7 @@ export const expectExistingObjectsUnchanged = (
   );
   const changed = compared.flatMap(([name, original]) => {
     const current = after.get(name);
-    if (current === undefined) return [`${name} is gone`];
+    if (current === undefined) return [`${name} was deleted`];
     if (isDeepStrictEqual(withoutServerFields(original), withoutServerFields(current))) return [];
     return [`${name}: ${describeChangedFields(original, current).join('; ')}`];
   });
@@ -84,7 +84,7 @@ export const expectExistingObjectsUnchanged = (
     .map(([name]) => name)
     .filter((name) => !/^(ConfigMap\/kube-root-ca|ServiceAccount)/.test(name));
   claims.claim(
-    'every object that was there is deep-equal to what it was',
+    'every object that existed before the run is unchanged',
     changed.length === 0 && compared.length > 0,
     changed.length === 0 ? names.join(', ') : changed,
   );

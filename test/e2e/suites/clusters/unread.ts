@@ -42,20 +42,20 @@ const runUnreadablePolicyCase = async (context: ClusterCaseContext): Promise<Clu
   expectRunStatus(context, narrowRoleRun, 'planned', 'planned', 0);
   const skippedChecksLine = /Skipped pre-flight checks[^\n]*/.exec(narrowRoleRun.log)?.[0] ?? '';
   claims.claim(
-    'the kinds that it may not read are named as not checked',
+    'the log lists NetworkPolicy among the skipped pre-flight checks',
     skippedChecksLine.includes('NetworkPolicy'),
     skippedChecksLine,
   );
   const writes = selectWriteEvents(readAuditEvents(stack.auditLog, `system:serviceaccount:${namespace}:narrow`));
-  claims.claim('nothing is written', writes.length === 0, `${writes.length} writes`);
-  return { does: 'goes on, and names them as not checked', outcome: 'planned, with a warning', override: '' };
+  claims.claim('the action makes no API writes', writes.length === 0, `${writes.length} writes`);
+  return { does: 'continues, and lists the skipped checks', outcome: 'planned, with a warning', override: '' };
 };
 
 export const unreadablePolicyCases: readonly ClusterCase[] = [
   {
     check: '–',
     name: 'unread',
-    what: 'a NetworkPolicy, and credentials that may list no policies',
+    what: 'a NetworkPolicy, and no RBAC permission to list policies',
     run: runUnreadablePolicyCase,
   },
 ];

@@ -67,7 +67,7 @@ const createMinReadySecondsRunner =
       objects: buildShopWithOverrides(context.namespace, { spec: { minReadySeconds: 4 } }),
       version,
       expect,
-      does: 'counts pods once they are available',
+      does: 'counts pods only when they are available',
       inputs: expect === 'promoted' ? {} : { interval: '20s' },
     });
 
@@ -144,7 +144,7 @@ const runStatefulSetCase = (context: ClusterCaseContext): Promise<ClusterCaseOut
     ],
     reasonCode: 'deployment-not-found',
     text: 'checkout is a StatefulSet; only Deployments can be rolled out',
-    does: 'refuses, and says what it is',
+    does: 'rejects the release, and reports that it is a StatefulSet',
   });
 };
 
@@ -152,19 +152,19 @@ export const workloadCases: readonly ClusterCase[] = [
   {
     check: 'strategy',
     name: 'recreate',
-    what: 'stable with the strategy Recreate',
+    what: 'stable with the Recreate strategy',
     run: createUnsafeStrategyRunner(RECREATE_STRATEGY, 'uses the Recreate strategy', 'Recreate'),
   },
   {
     check: 'strategy',
     name: 'recreate-allowed',
-    what: 'stable with the strategy Recreate',
+    what: 'stable with the Recreate strategy',
     run: createAllowedStrategyRunner(RECREATE_STRATEGY, 'Recreate'),
   },
   {
     check: 'strategy',
     name: 'recreate-in-place',
-    what: 'stable with the strategy Recreate, and `promote-at: last-step`',
+    what: 'stable with the Recreate strategy, and `promote-at: last-step`',
     run: runRecreateAtLastStepCase,
   },
   {
@@ -218,7 +218,7 @@ export const workloadCases: readonly ClusterCase[] = [
   {
     check: 'strategy',
     name: 'stateful-set',
-    what: 'a StatefulSet of the name, and no Deployment',
+    what: 'a StatefulSet with the given name, and no Deployment',
     run: runStatefulSetCase,
   },
   {

@@ -24,14 +24,14 @@ const startControllerRelease = (lane: ControllerLane, version: string, extraInpu
   lane.act({ image: buildImageRef(CONTENDER_APP_NAME, version), ...extraInputs });
 const runCommandJob = (lane: ControllerLane, command: string): Promise<ActionRun> => lane.act({ command }).done;
 const waitInLane = (lane: ControllerLane, label: string, condition: () => boolean | Promise<boolean>): Promise<void> =>
-  lane.context.kube.until(`${lane.namespace}: ${label}`, async () => condition(), 150_000);
+  lane.context.kube.until(`${label} in ${lane.namespace}`, async () => condition(), 150_000);
 const expectInLane = ({ context, shape }: ControllerLane, label: string, holds: boolean, measured: unknown): void =>
   context.claims.claim(`${shape.title}: ${label}`, holds, measured);
 
 /** Starts a release, and resolves once the new version has answered its first request. */
 const startReleaseAndAwaitTraffic = async (lane: ControllerLane, version: string): Promise<RunningAction> => {
   const running = startControllerRelease(lane, version);
-  await waitInLane(lane, `users on ${version}`, () =>
+  await waitInLane(lane, `the first response from ${version}`, () =>
     lane.users.answers.slice(-100).some((response) => response.version === version),
   );
   return running;
@@ -42,7 +42,7 @@ const [SUPERSEDED, METRIC_FAILED] = ['rolled-back superseded 1', 'rolled-back me
 const PROMOTED_COMMENT_PATTERN = /🟢.* promoted by/;
 
 export const goodReleaseCase: ControllerCase = {
-  ...{ key: 'good', what: 'good, then the same again', serves: 'good', comment: /nothing to do/ },
+  ...{ key: 'good', what: 'a good release, then the same image again', serves: 'good', comment: /nothing to do/ },
   ends: [PROMOTED, 'unchanged already-running 0'],
   play: async (lane) => [
     await startControllerRelease(lane, 'good').done,
@@ -73,10 +73,15 @@ export const pauseAndResumeCase: ControllerCase = {
     await sleep(PAUSE_MS);
     const weight = Number(/is at (\d+)%, paused by octocat/.exec(lane.comment())?.[1]) / 100;
     const share = measureVersionShare(lane.users.answers, 'paused', Date.now() - 20_000, Date.now());
-    expectInLane(lane, 'the weight that the comment calls paused stands', isShareWithinTolerance(share, weight), {
-      weight,
-      ...share,
-    });
+    expectInLane(
+      lane,
+      'the traffic share matches the paused weight in the comment',
+      isShareWithinTolerance(share, weight),
+      {
+        weight,
+        ...share,
+      },
+    );
     return [pause, await runCommandJob(lane, 'resume'), await running.done];
   },
 };
@@ -93,7 +98,7 @@ export const abortCase: ControllerCase = {
 export const supersededReleaseCase: ControllerCase = {
   ...{
     key: 'second',
-    what: 'a second image in the middle',
+    what: 'a second image during the rollout',
     ends: [SUPERSEDED, PROMOTED],
     serves: 'second',
     comment: PROMOTED_COMMENT_PATTERN,
@@ -105,7 +110,7 @@ export const supersededReleaseCase: ControllerCase = {
 export const controllerRestartCase: ControllerCase = {
   ...{
     key: 'killed',
-    what: 'the controller killed and back',
+    what: 'the controller is killed and restarted',
     ends: [PROMOTED],
     serves: 'killed',
     comment: PROMOTED_COMMENT_PATTERN,
@@ -126,7 +131,13 @@ const hasControllerFinished = async ({ context, object }: ControllerLane): Promi
 
 /** Reverts the pod template during a release, as `kubectl rollout undo` does. This case runs after a promotion. */
 export const imageRevertedCase: ControllerCase = {
-  ...{ key: 'back', what: 'the image set back', ends: [SUPERSEDED], serves: null, comment: /which stable runs/ },
+  ...{
+    key: 'back',
+    what: 'the image is reverted during the rollout',
+    ends: [SUPERSEDED],
+    serves: null,
+    comment: /which stable runs/,
+  },
   play: async (lane) => {
     const { kube } = lane.context;
     const stableTemplate = getValueAtPath(await kube.get(lane.holder), 'spec', 'template');
@@ -138,9 +149,9 @@ export const imageRevertedCase: ControllerCase = {
       'application/json-patch+json',
     );
     const run = await running.done;
-    await waitInLane(lane, 'the end', () => hasControllerFinished(lane));
+    await waitInLane(lane, 'the controller to finish', () => hasControllerFinished(lane));
     lane.context.claims.note(
-      `${lane.shape.title} calls what was set back`,
+      `${lane.shape.title}: status.phase after the revert`,
       getStringAtPath(await kube.get(lane.object), 'status', 'phase'),
     );
     return [run];
@@ -148,7 +159,7 @@ export const imageRevertedCase: ControllerCase = {
 };
 
 export const earlyPromotionCase: ControllerCase = {
-  ...{ key: 'promote', what: 'promoted early, by kubectl', ends: [PROMOTED], serves: 'hurried', comment: /skipped/ },
+  ...{ key: 'promote', what: 'promoted early with kubectl', ends: [PROMOTED], serves: 'hurried', comment: /skipped/ },
   play: async (lane) => {
     const running = await startReleaseAndAwaitTraffic(lane, 'hurried');
     await lane.context.kube.merge(lane.object, {
@@ -161,7 +172,7 @@ export const earlyPromotionCase: ControllerCase = {
 export const worseThanStableCase: ControllerCase = {
   ...{
     key: 'judged',
-    what: 'within its limit, worse than stable',
+    what: "within the controller's threshold, but worse than stable",
     ends: [METRIC_FAILED],
     serves: null,
     comment: /Evidence score/,
@@ -172,11 +183,11 @@ export const worseThanStableCase: ControllerCase = {
 };
 
 export const sweepAfterPauseCase: ControllerCase = {
-  ...{ key: 'swept', what: 'left at 20 %, then a sweep', serves: 'swept', comment: PROMOTED_COMMENT_PATTERN },
+  ...{ key: 'swept', what: 'paused at 20%, then swept', serves: 'swept', comment: PROMOTED_COMMENT_PATTERN },
   ends: ['paused paused 0', 'accepted swept 0'],
   play: async (lane) => {
     const firstRun = await startControllerRelease(lane, 'swept', { until: '20' }).done;
-    await waitInLane(lane, 'the end', () => hasControllerFinished(lane));
+    await waitInLane(lane, 'the controller to finish', () => hasControllerFinished(lane));
     return [firstRun, await runCommandJob(lane, 'sweep')];
   },
 };
@@ -191,7 +202,7 @@ export const approvalCase: ControllerCase = {
   },
   play: async (lane) => {
     const running = startControllerRelease(lane, 'approved');
-    await waitInLane(lane, 'the wait', () => /^###.*waiting for approval/m.test(lane.comment()));
+    await waitInLane(lane, 'the comment to ask for approval', () => /^###.*waiting for approval/m.test(lane.comment()));
     return [await runCommandJob(lane, 'resume'), await running.done];
   },
 };

@@ -62,7 +62,7 @@ const CONTROLLER_RESTART_LANES: LanePlans = [
   ['follow-a4', ARGO_CANARY_SETUP, [controllerRestartCase]],
 ];
 
-const TABLE_HEADER = ['engine', 'case', 'jobs end as', 'then serves', 'requests', 'lost', 'first line of the comment'];
+const TABLE_HEADER = ['controller', 'case', 'job statuses', 'version served', 'requests', 'lost', 'comment heading'];
 /** Traefik applies a route change within 2 s. */
 const SETTLE_MS = 5_000;
 
@@ -73,17 +73,25 @@ const runControllerCase = async (lane: ControllerLane, controllerCase: Controlle
   const runs = await controllerCase.play(lane);
   await sleep(SETTLE_MS);
   const ends = runs.map(({ outputs, exitCode }) => `${outputs['status']} ${outputs['reason-code']} ${exitCode}`);
-  claims.claim(`${name}: how its jobs end`, ends.join() === controllerCase.ends.join(), ends);
+  claims.claim(
+    `${name}: each job has the expected status, reason code and exit code`,
+    ends.join() === controllerCase.ends.join(),
+    ends,
+  );
   if (ends.join() !== controllerCase.ends.join()) claims.print(runs.map(({ summary }) => summary).join('\n'));
   const answers = lane.users.answers.slice(from);
   const servedVersions = [...new Set(answers.slice(-100).map(({ version }) => version))].join();
   claims.claim(
-    `${name}: users have what the report says`,
+    `${name}: users get the expected version afterwards`,
     servedVersions === (controllerCase.serves ?? previousVersion),
     servedVersions,
   );
   const commentHeading = /^### (.*)/m.exec(lane.comment())?.[1] ?? '';
-  claims.claim(`${name}: the comment tells it`, controllerCase.comment.test(lane.comment()), commentHeading);
+  claims.claim(
+    `${name}: the pull request comment reports the outcome`,
+    controllerCase.comment.test(lane.comment()),
+    commentHeading,
+  );
   const object = await kube.get(lane.object);
   const leftovers = [
     ...Object.keys(object.metadata.annotations ?? {}).filter(
@@ -91,7 +99,11 @@ const runControllerCase = async (lane: ControllerLane, controllerCase: Controlle
     ),
     ...['suspend', 'skipAnalysis', 'paused'].filter((field) => getValueAtPath(object, 'spec', field) === true),
   ];
-  claims.claim(`${name}: nothing of a command or the run stays`, leftovers.length === 0, leftovers);
+  claims.claim(
+    `${name}: no annotation or spec field from a command or the run remains`,
+    leftovers.length === 0,
+    leftovers,
+  );
   // Lost requests are counted but not asserted, because Flagger or Argo Rollouts moves the traffic and the pods.
   const lost = answers.filter(({ version, code }) => version === 'none' || code === 0).length;
   claims.figure({ kind: 'requests', sent: answers.length, lost });
@@ -119,7 +131,7 @@ const runLanesConcurrently = async (
     try {
       for (const controllerCase of cases) rows.push(await runControllerCase(lane, controllerCase));
     } catch (error) {
-      context.claims.claim(`${namespace} runs to its end`, false, `${error}\n${lane.comment()}`);
+      context.claims.claim(`${namespace} finishes without an exception`, false, `${error}\n${lane.comment()}`);
     }
     await lane.users.end();
     return rows;
@@ -129,7 +141,7 @@ const runLanesConcurrently = async (
 
 export const enginesSuite: E2eSuite = {
   name: 'engines',
-  title: 'releases that Flagger and Argo Rollouts carry out are started, steered and followed to their end',
+  title: 'the action starts, controls and follows releases that Flagger and Argo Rollouts run',
   alone: true,
   components: ['rivals'],
   run: async (context) => {

@@ -84,7 +84,7 @@ const createArgoSetup = (title: string, spec: object): ControllerSetup => ({
         getStringAtPath(rollout, 'status', 'phase') === 'Healthy'
       );
     };
-    await context.kube.until(`${namespace} healthy`, isHealthy, 120_000);
+    await context.kube.until(`the Rollout in ${namespace} to be healthy`, isHealthy, 120_000);
     return { object, holder: usesWorkloadRef ? `${apiPaths.deployments(namespace)}/${CONTENDER_APP_NAME}` : object };
   },
 });
@@ -128,7 +128,8 @@ export const openControllerLane = async (
     command: 'plan',
     image: buildImageRef(CONTENDER_APP_NAME, 'planned'),
   }).done;
-  if (plan.outputs['status'] !== 'planned') throw new Error(`${namespace} has no plan: ${formatLogTail(plan)}`);
+  if (plan.outputs['status'] !== 'planned')
+    throw new Error(`\`command: plan\` failed in ${namespace}: ${formatLogTail(plan)}`);
   const followerKubeconfig = await createAccountWithPermissions(
     context,
     namespace,

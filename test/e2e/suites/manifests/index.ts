@@ -102,16 +102,16 @@ const expectReaderMatchesKubectl = (claims: SuiteAssertions, comparisons: readon
   );
   expectNoDifferenceFromKubectl(claims, 'reader', comparisons);
   claims.claim(
-    'reader: it needs no tool for nearly all of them',
+    'reader: parses nearly all files that kubectl accepts, without calling kubectl or Helm',
     read.length >= MIN_READ_SHARE * accepted.length,
     `${read.length} of ${accepted.length}`,
   );
   claims.note(
-    'reader: refused, though kubectl accepts them',
+    'reader: files that it rejects but kubectl accepts',
     countProblemsByMessage(accepted.filter(isRefusedByProductOnly)),
   );
   claims.note(
-    'reader: read, though kubectl refuses them',
+    'reader: files that it accepts but kubectl rejects',
     `${refused.filter(({ product }) => product.ok).length} of ${refused.length}`,
   );
 };
@@ -123,7 +123,7 @@ const expectConvertersMatchKubectl = async (
 ): Promise<void> => {
   const withoutConverter = await compareWithKubectl(folder, NEEDS_CONVERSION);
   claims.claim(
-    'the conversion examples need a tool',
+    'the reader rejects the conversion examples if neither kubectl nor Helm is installed',
     withoutConverter.every(isRefusedByProductOnly),
     countProblemsByMessage(withoutConverter),
   );
@@ -131,12 +131,15 @@ const expectConvertersMatchKubectl = async (
     const comparisons = await compareWithKubectl(folder, [...NEEDS_CONVERSION, ...refusedTexts], toolFolder);
     const failed = comparisons.slice(0, NEEDS_CONVERSION.length).filter((comparison) => !matchesKubectl(comparison));
     claims.claim(
-      `${name}: it converts the examples`,
+      `${name}: the converted examples match kubectl's result`,
       failed.length === 0,
       failed.length > 0 ? describeShortestExample(failed) : 'all',
     );
     expectNoDifferenceFromKubectl(claims, name, comparisons);
-    claims.note(`${name}: still refused`, countProblemsByMessage(comparisons.filter(isRefusedByProductOnly)));
+    claims.note(
+      `${name}: files that are still rejected`,
+      countProblemsByMessage(comparisons.filter(isRefusedByProductOnly)),
+    );
   }
 };
 
@@ -174,7 +177,7 @@ export const runManifestsSuite = async ({
 
 export const manifestsSuite: E2eSuite = {
   name: 'manifests',
-  title: 'generated and mutated manifests mean what they mean to kubectl',
+  title: 'the action parses generated and mutated manifests exactly as kubectl does',
   // The suite uses a whole core, which would disturb the suites that time requests.
   alone: true,
   needsHelm: true,

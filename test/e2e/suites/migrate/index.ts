@@ -46,7 +46,7 @@ interface MigrationScene {
 
 const waitForControllerPhase = ({ context: { kube }, path }: MigrationScene, phase: string): Promise<void> =>
   kube.until(
-    `${path} ${phase}`,
+    `${path} to reach the phase ${phase}`,
     async () => getStringAtPath(await kube.get(path), 'status', 'phase') === phase,
     120_000,
   );
@@ -54,7 +54,7 @@ const waitForControllerPhase = ({ context: { kube }, path }: MigrationScene, pha
 /** Waits until only the pods that serve traffic are left. */
 const waitForSingleSetOfPods = ({ context: { kube }, shop }: MigrationScene): Promise<void> =>
   kube.until(
-    `one set of pods in ${shop.namespace}`,
+    `only the serving pods to remain in ${shop.namespace}`,
     async () => (await kube.list(apiPaths.pods(shop.namespace))).length === 3,
     120_000,
   );
@@ -119,14 +119,14 @@ const expectNoCutoverAfterFailedRelease = async (scene: MigrationScene): Promise
     /\+ test [^\n]*\n$/.test(staleResult.output) &&
     !/ (?:patch|delete|create) /.test(staleResult.output);
   context.claims.claim(
-    'an order of before a release stops before its first write',
+    'a cutover script that predates a release stops before its first write',
     isStopped,
     staleResult.output.trim().split('\n').at(-1),
   );
   const migrateRun = await runMigrateCommand(scene);
   const explanation = /No cutover script was generated.*/.exec(migrateRun.summary)?.[0] ?? null;
   context.claims.claim(
-    'after a failed release no order is printed',
+    'no cutover script is printed after a failed release',
     explanation !== null && listSummaryCodeBlocks(migrateRun, 'sh').length === 0,
     explanation,
   );
@@ -162,7 +162,7 @@ const expectNoControllerLeftovers = async ({ context, one: migrationCase, shop }
       .join(' ');
   });
   context.claims.claim(
-    'nothing of the engine is left',
+    'no object or reference from Flagger or Argo Rollouts remains',
     isDeepStrictEqual(descriptions.sort(), ['Deployment', 'Service', ...migrationCase.left].sort()),
     descriptions,
   );
@@ -198,26 +198,20 @@ const runCutoverCase = async (suiteContext: SuiteContext, migrationCase: Migrati
   const migrateRun = await runMigrateCommand(scene);
   expectRunStatus(context, migrateRun, 'accepted', 'translated', 0);
   if (context.only.length === 1) context.claims.print(migrateRun.summary);
-  const [script = 'echo no order >&2; false'] = listSummaryCodeBlocks(migrateRun, 'sh');
+  const [script = 'echo no cutover script >&2; false'] = listSummaryCodeBlocks(migrateRun, 'sh');
   const { isDone, output } = await runPrintedScript(context, script);
   context.claims.claim(
-    'the printed order runs to its end',
+    'the cutover script succeeds',
     isDone,
-    isDone ? `${output.match(/^\+ kubectl/gm)?.length} calls of kubectl` : output.slice(-1000),
+    isDone ? `${output.match(/^\+ kubectl/gm)?.length} kubectl calls` : output.slice(-1000),
   );
   await sleep(OBSERVATION_MS);
   const report = await traffic.end();
-  expectNoLostRequests(context, report, 'leaving loses no request');
+  expectNoLostRequests(context, report, 'the cutover loses no requests');
   await expectNoControllerLeftovers(scene);
   const workflowStatus = await runPrintedWorkflowUnderLoad(scene, migrateRun);
   await deleteCostlyObjects(context, scene.shop.namespace);
-  return [
-    migrationCase.name,
-    'the printed order',
-    String(report.sent),
-    String(countLostRequests(report)),
-    workflowStatus,
-  ];
+  return [migrationCase.name, 'cutover script', String(report.sent), String(countLostRequests(report)), workflowStatus];
 };
 
 /** Deletes the Canary or Rollout without the cutover script, to show that this test's traffic detects an outage. */
@@ -231,7 +225,7 @@ const runPlainDeleteCase = async (
   await sleep(OBSERVATION_MS);
   const report = await traffic.end();
   scene.context.claims.claim(
-    'just deleting its object loses requests',
+    'deleting the Canary or Rollout without the cutover script loses requests',
     countLostRequests(report) > 0,
     `${countLostRequests(report)} of ${report.sent}`,
   );
@@ -240,7 +234,8 @@ const runPlainDeleteCase = async (
 
 export const migrateSuite: E2eSuite = {
   name: 'migrate',
-  title: 'the printed order leaves Flagger and Argo Rollouts without losing a request, and the printed files release',
+  title:
+    'the cutover script migrates from Flagger and Argo Rollouts without losing requests, and the printed workflow runs',
   alone: true,
   components: ['rivals', 'meshes'],
   run: async (context) => {
@@ -259,12 +254,12 @@ export const migrateSuite: E2eSuite = {
       for (const runNextCase of queue)
         await runNextCase().then(
           (row) => rows.push(row),
-          (error: unknown) => context.claims.claim('a case runs to its end', false, String(error)),
+          (error: unknown) => context.claims.claim('the case finishes without an exception', false, String(error)),
         );
     };
     await Promise.all(Array.from({ length: MAX_CONCURRENT_CASES }, runWorker));
     context.claims.print(
-      formatAlignedTable([['case', 'left by', 'requests', 'lost', 'printed workflow'], ...rows.sort()]),
+      formatAlignedTable([['case', 'migrated with', 'requests', 'lost', 'printed workflow'], ...rows.sort()]),
     );
   },
 };

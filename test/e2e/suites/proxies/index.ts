@@ -60,9 +60,9 @@ const listFailedResponses = (answers: readonly SteadyResponse[]): readonly Stead
 const classifyPreflightResult = (
   { told: warningPattern }: ProxyCase,
   { findings }: ProxyCaseResult,
-): 'refused' | 'warned of' | 'released' => {
-  if (findings.some(({ severity }) => severity === 'error')) return 'refused';
-  return findings.some(({ message }) => warningPattern?.test(message)) ? 'warned of' : 'released';
+): 'rejected' | 'accepted with a warning' | 'accepted' => {
+  if (findings.some(({ severity }) => severity === 'error')) return 'rejected';
+  return findings.some(({ message }) => warningPattern?.test(message)) ? 'accepted with a warning' : 'accepted';
 };
 
 /** Asserts a case's result, and returns its row of the results table. */
@@ -79,13 +79,13 @@ const expectProxyCaseResult = (
   const error = Math.max(0, ...shares.map((share) => share.error));
   const claim = (label: string, holds: boolean, measured: unknown): void =>
     claims.claim(`${proxyCase.name}: ${label}`, holds, measured);
-  if (verdict !== 'released')
-    claim(`it is ${verdict}, and users would notice a release`, harm.length > 0, harm[0] ?? 'nothing');
+  if (verdict !== 'accepted')
+    claim(`the release is ${verdict}, and users would notice a change`, harm.length > 0, harm[0] ?? 'nothing');
   else claim('a release changes nothing for users', changes.length === 0, changes);
-  if (verdict === 'released' && responses.length > 0) {
+  if (verdict === 'accepted' && responses.length > 0) {
     claim('no request is lost', lost === 0, `${lost} of ${responses.length}`);
     const wrongShares = shares.filter(({ isGood }) => !isGood).map(({ text }) => text);
-    claim('each weight is what users get', wrongShares.length === 0, wrongShares);
+    claim("each Service's share of traffic matches its weight", wrongShares.length === 0, wrongShares);
     claims.figure({ kind: 'requests', sent: responses.length, lost });
     claims.figure({ kind: 'share-error', value: error });
   }
@@ -114,7 +114,7 @@ const selectProxyCases = ({ full, only }: Pick<SuiteContext, 'full' | 'only'>): 
   return allCases.filter(({ path, isShort }) => full || path === undefined || isShort);
 };
 
-const TABLE_HEADER = ['object', 'a release is', 'lost requests', 'share off by', 'what users would notice'];
+const TABLE_HEADER = ['object', 'pre-flight result', 'lost requests', 'share error', 'what users would notice'];
 
 /** Runs the suite without a stack. It starts its own proxies, mock pods and clients. */
 export const runProxiesSuite = async (context: Pick<SuiteContext, 'claims' | 'full' | 'only'>): Promise<void> => {
@@ -134,7 +134,7 @@ export const runProxiesSuite = async (context: Pick<SuiteContext, 'claims' | 'fu
 
 export const proxiesSuite: E2eSuite = {
   name: 'proxies',
-  title: 'routers whose controller cannot run here: their proxy, configured as the controller does',
+  title: 'tests routers whose controller cannot run here against their real proxy, configured as the controller would',
   alone: false,
   components: ['proxies'],
   run: runProxiesSuite,

@@ -42,12 +42,12 @@ const toObservation = (reply: ProbeResponse, keepsPod: boolean): Observation => 
   );
   const { headers, ...receivedRequest } = toJsonRecord(parseJsonOrText(reply.body));
   return {
-    'the status': reply.problem ?? reply.code,
-    'the answer': stableHeaders,
-    'its cookies': listCookiesWithoutValues(reply),
-    'what the pod is asked': receivedRequest,
-    'the headers that the pod gets': headers,
-    ...(keepsPod && { 'the pod': reply.headers['x-pod'] }),
+    status: reply.problem ?? reply.code,
+    'response headers': stableHeaders,
+    cookies: listCookiesWithoutValues(reply),
+    'request at the pod': receivedRequest,
+    'request headers at the pod': headers,
+    ...(keepsPod && { pod: reply.headers['x-pod'] }),
   };
 };
 
@@ -104,9 +104,9 @@ const describeChangedValues = (before: unknown, current: unknown): string => {
   const names = [...new Set([...Object.keys(a), ...Object.keys(b)])].filter(
     (name) => !isDeepStrictEqual(a[name], b[name]),
   );
-  if (names.length === 0) return `${formatTruncatedJson(current)} in place of ${formatTruncatedJson(before)}`;
+  if (names.length === 0) return `${formatTruncatedJson(current)} instead of ${formatTruncatedJson(before)}`;
   return names
-    .map((name) => `${name} ${formatTruncatedJson(b[name])} in place of ${formatTruncatedJson(a[name])}`)
+    .map((name) => `${name} ${formatTruncatedJson(b[name])} instead of ${formatTruncatedJson(a[name])}`)
     .join(', ');
 };
 

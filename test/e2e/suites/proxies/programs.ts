@@ -50,7 +50,7 @@ const findConfigError = (program: ProxyProgram, args: readonly string[]): string
 
 const pollUntil = async (description: string, condition: () => boolean): Promise<void> => {
   for (const deadline = Date.now() + 60_000; !condition(); await sleep(5))
-    if (Date.now() > deadline) throw new Error(`${description} did not happen within a minute`);
+    if (Date.now() > deadline) throw new Error(`timed out after a minute waiting for ${description}`);
 };
 
 const hasProcessExited = ({ exitCode, signalCode }: ChildProcess): boolean => exitCode !== null || signalCode !== null;
@@ -135,7 +135,7 @@ const startHaproxy = (): RunningProxy => {
         () =>
           hasProcessExited(newProcess) || (oldProcess === null ? fs.existsSync(socket) : hasProcessExited(oldProcess)),
       );
-      if (hasProcessExited(newProcess)) return findConfigError('haproxy', ['-c', '-f', file]) ?? 'it ended';
+      if (hasProcessExited(newProcess)) return findConfigError('haproxy', ['-c', '-f', file]) ?? 'haproxy exited';
       running = newProcess;
       return null;
     },

@@ -59,7 +59,7 @@ const runReleaseStages = async (
   for (const stage of stages) {
     const configError = await loadStageConfig(scene, stage);
     if (configError !== null)
-      changes.push(`${stage.what}: ${proxyCase.program} refuses the configuration: ${configError}`);
+      changes.push(`${stage.what}: ${proxyCase.program} rejects the configuration: ${configError}`);
     users ??= proxyCase.path === undefined ? null : startSteadyClients(door, proxyCase.path);
     const probeResults: ProbeResults = await runProbeRequests(door, proxyCase, stage.canary, baseline);
     baseline ??= probeResults;

@@ -64,7 +64,7 @@ const sendRequestOnce = (
       response.on('end', () => resolve({ ...responseHead, body }));
       response.on('error', ({ message }) => resolve({ ...responseHead, code: 0, body, problem: message }));
     });
-    request.on('timeout', () => request.destroy(new Error('no answer for 20 s')));
+    request.on('timeout', () => request.destroy(new Error('no response within 20 s')));
     request.on('error', (error: NodeJS.ErrnoException) =>
       resolve({ code: 0, headers: {}, body: '', problem: error.code ?? error.message, isReused: request.reusedSocket }),
     );

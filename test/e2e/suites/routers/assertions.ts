@@ -42,9 +42,9 @@ export const expectAtomicWeightChanges = (
   const snapshots = journal.versions();
   const allZeroSnapshots = snapshots.filter(({ splits }) => splits.some(({ stable, canary }) => stable + canary <= 0));
   claims.claim(
-    'there is never a version with all weights at 0',
+    'the route never has weight 0 for both stable and the canary',
     allZeroSnapshots.length === 0,
-    describeWrongSnapshots(allZeroSnapshots, `${snapshots.length} versions`),
+    describeWrongSnapshots(allZeroSnapshots, `${snapshots.length} snapshots`),
   );
   const allowed = [0, ...weights, 1, 0.8];
   const unexpectedSnapshots = snapshots.filter(
@@ -53,12 +53,12 @@ export const expectAtomicWeightChanges = (
   const shares = snapshots.map(({ splits }) => computeCommonCanaryShare(splits));
   const sharesText = shares.map(formatSharePercent).join(', ');
   claims.claim(
-    'each weight is there after one patch',
+    'each weight change is atomic, so the route never has an unrequested weight',
     unexpectedSnapshots.length === 0,
     describeWrongSnapshots(unexpectedSnapshots, sharesText),
   );
   claims.claim(
-    `the weights are ${weights.map(formatSharePercent).join(', ')}`,
+    `the route has the weights ${weights.map(formatSharePercent).join(', ')}, in that order`,
     containsWeightsInOrder(shares, weights),
     sharesText,
   );
@@ -67,9 +67,9 @@ export const expectAtomicWeightChanges = (
     (snapshot) => !isDeepStrictEqual(formatOtherBackendShares(snapshot), start && formatOtherBackendShares(start)),
   );
   claims.claim(
-    'what others get stays what it was',
+    "the other backends' shares never change",
     changedSnapshots.length === 0,
-    describeWrongSnapshots(changedSnapshots, start ? formatSplitSnapshot(start) : 'nothing seen'),
+    describeWrongSnapshots(changedSnapshots, start ? formatSplitSnapshot(start) : 'no snapshot'),
   );
 };
 
@@ -80,7 +80,7 @@ export const expectStrictlyValidatedWrites = ({ claims, stack }: SuiteContext, {
     .filter(({ uri }) => !uri.includes('fieldValidation=Strict'))
     .map(({ verb, uri }) => `${verb} ${uri}`);
   claims.claim(
-    'every write asks for strict validation',
+    'every write uses fieldValidation=Strict',
     nonStrictWrites.length === 0 && writes.length > 0,
     nonStrictWrites.length === 0 ? `${writes.length} writes` : nonStrictWrites,
   );

@@ -27,7 +27,7 @@ const runRouterUnitTests = async (folder: string): Promise<unknown> => {
   const env = { ...process.env, SKIP_BUILD: '1' };
   const options = { env, cwd: REPOSITORY_ROOT, maxBuffer: 64 * 2 ** 20 };
   const vitestOutput = await promisify(execFile)(process.execPath, [VITEST_PATH, ...args], options).catch(String);
-  if (!fs.existsSync(file)) throw new Error(`vitest gave no report: ${JSON.stringify(vitestOutput)}`);
+  if (!fs.existsSync(file)) throw new Error(`vitest wrote no report: ${JSON.stringify(vitestOutput)}`);
   return JSON.parse(fs.readFileSync(file, 'utf8'));
 };
 
@@ -55,7 +55,7 @@ export const summarizeRouterConformance = async (
       const failedTests = routerTests
         .filter((test) => getValueAtPath(test, 'status') !== 'passed')
         .map((test) => getStringAtPath(test, 'fullName'));
-      if (routerTests.length === 0) return [router, 'no suite'];
+      if (routerTests.length === 0) return [router, 'no conformance tests'];
       return [
         router,
         failedTests.length === 0

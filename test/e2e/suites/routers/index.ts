@@ -64,7 +64,11 @@ const runRouterCase = async (context: SuiteContext, routerCase: RouterCase): Pro
   const caseContext = { ...context, claims: caseClaims };
   const startedAt = Date.now();
   const run = await planOrReleaseCase(caseContext, routerCase, namespace).catch((error: unknown): ActionRun | null => {
-    caseClaims.claim('it runs to its end', false, error instanceof Error ? `${error.stack}` : String(error));
+    caseClaims.claim(
+      'the case finishes without an exception',
+      false,
+      error instanceof Error ? `${error.stack}` : String(error),
+    );
     return null;
   });
   caseClaims.note('took', `${((Date.now() - startedAt) / 1000).toFixed(1)} s`);
@@ -111,7 +115,7 @@ const runAllRouterCases = async (
 const expectRowsMatchCases = ({ claims, only }: SuiteContext): void => {
   const names = ALL_ROUTER_CASES.map(({ name }) => name);
   const unknown = only.filter((name) => !names.includes(name));
-  claims.claim('every case asked for is known', unknown.length === 0, unknown.length === 0 ? 'yes' : unknown);
+  claims.claim('every name in --only is a known case', unknown.length === 0, unknown.length === 0 ? 'yes' : unknown);
   const rows = STACK_ROUTER_ROWS.map(({ name }) => name);
   const unmatchedNames = [...names, ...rows].filter((name) => !names.includes(name) || !rows.includes(name));
   const rowsWithWrongPlane = STACK_ROUTER_ROWS.filter(
@@ -120,7 +124,7 @@ const expectRowsMatchCases = ({ claims, only }: SuiteContext): void => {
   );
   const mismatches = [...unmatchedNames, ...rowsWithWrongPlane.map(({ name }) => name)];
   claims.claim(
-    'every row has its case, and every case its row',
+    'the rows in rows.ts match the router cases',
     mismatches.length === 0,
     mismatches.length === 0 ? `${rows.length} rows` : mismatches,
   );
@@ -128,7 +132,7 @@ const expectRowsMatchCases = ({ claims, only }: SuiteContext): void => {
 
 export const routersSuite: E2eSuite = {
   name: 'routers',
-  title: 'every router: by its real schema, and through a real data plane where one runs here',
+  title: 'every router works with its schema on a real API server, and with a real data plane if the stack has one',
   alone: 'full',
   releases: MAX_RELEASES_UNDER_LOAD,
   components: ['meshes', 'routers'],

@@ -71,7 +71,7 @@ const checkAndExcludeOtherBackend = (
   const otherShare = measureVersionShare(answers, others.version, 0, Number.POSITIVE_INFINITY);
   const measured = `${formatSharePercent(otherShare.share)} of ${otherShare.requests} requests`;
   claims.claim(
-    `others get ${formatSharePercent(others.share)} all the time`,
+    `the other backend keeps its ${formatSharePercent(others.share)} share of requests`,
     isShareWithinTolerance(otherShare, others.share),
     measured,
   );
@@ -120,9 +120,9 @@ const runBadDataPlaneRelease = (
     const lostRequests = listLostRequestsSince(traffic.answers, 0, BAD_VERSION);
     const lostCount = lostRequests.length + report.notSent;
     context.claims.figure({ kind: 'requests', sent: report.sent, lost: lostCount });
-    const measured = `${lostCount} others of ${report.sent} ${JSON.stringify(lostRequests.slice(0, 3))}`;
+    const measured = `${lostCount} other failures in ${report.sent} requests ${JSON.stringify(lostRequests.slice(0, 3))}`;
     context.claims.claim('only the bad version fails requests', lostCount === 0, measured);
-    context.claims.note('requests harmed', `${report.versions[BAD_VERSION]?.non2xx ?? 0} of ${report.sent}`);
+    context.claims.note('failed canary requests', `${report.versions[BAD_VERSION]?.non2xx ?? 0} of ${report.sent}`);
   });
 
 /** Releases a router case with real traffic through a real data plane. */

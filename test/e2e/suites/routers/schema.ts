@@ -64,7 +64,7 @@ const runReleaseWithoutTraffic = (
     const { written, refused } = mockController.played();
     if (routerCase.plays !== undefined)
       context.claims.claim(
-        'the statuses played are accepted',
+        "the API server accepts the mock controller's status updates",
         refused.length === 0 && written > 0,
         refused.length === 0 ? `${written} written` : refused,
       );
@@ -95,12 +95,12 @@ const runAbortedRelease = (
     const action = startAction(inputs, context.github.url);
     const share = weight / 100;
     const weightHeld = context.kube.until(
-      `${weight} % held`,
+      `the bake stage at weight ${weight}%`,
       () => isBakingAtWeight(context, opened, journal, share),
       MAX_SETTLE_MS,
     );
     const endedEarly = action.done.then((run) =>
-      Promise.reject(new Error(`it ended before the weight: ${formatLogTail(run)}`)),
+      Promise.reject(new Error(`the action exited before it reached the weight: ${formatLogTail(run)}`)),
     );
     for (const promise of [weightHeld, endedEarly]) promise.catch(() => {}); // The promise that loses the race may still reject later.
     await Promise.race([weightHeld, endedEarly]);
@@ -133,7 +133,7 @@ export const runPlannedRouterCase = async (
       ? `${dryRunWrites.length} writes`
       : invalidWrites.map(({ uri, status }) => `${status} ${uri}`);
   context.claims.claim(
-    'the API server would accept every write',
+    'the API server accepts every write in a strict dry run',
     invalidWrites.length === 0 && dryRunWrites.length > 0,
     measured,
   );

@@ -25,7 +25,7 @@ const TABLE_HEADER = [
   'data plane',
   'lost requests',
   'share error',
-  'rung reached',
+  'verification level',
 ];
 
 /** Lists the levels at which the report says that the weights were confirmed. */
@@ -46,16 +46,16 @@ const formatShareErrorCell = (figures: readonly Measurement[]): string => {
 const formatVerificationCell = ({ rungs, isPlayed, failed }: RouterCaseResult): string =>
   [
     rungs.length === 0 && failed === 0 ? 'planned only' : rungs.join(', '),
-    isPlayed ? '(status played)' : '',
-    failed === 0 ? '' : `${failed} CLAIMS FAILED`,
+    isPlayed ? '(mocked status)' : '',
+    failed === 0 ? '' : `${failed} ASSERTIONS FAILED`,
   ]
     .filter((text) => text !== '')
     .join(' ');
 
 /** Names the data plane, or the way in which a router without one is tested. */
 const formatDataPlaneCell = ({ plane, proxy, schema }: RouterRow, { hasUsers }: RouterCaseResult): string => {
-  if (plane !== null) return hasUsers ? plane : `${plane}: no users in this form`;
-  if (proxy !== undefined) return 'none: see the suite proxies';
+  if (plane !== null) return hasUsers ? plane : `${plane}: no traffic in the short form`;
+  if (proxy !== undefined) return 'none: see the `proxies` suite';
   return schema === 'own schema' ? 'none: own schema' : 'none: schema only';
 };
 

@@ -11,7 +11,8 @@ import { runProviderConformance } from './shapes.ts';
 /** `--only` accepts the names of metrics providers, and `shapes` to skip the releases. */
 export const storesSuite: E2eSuite = {
   name: 'stores',
-  title: 'VictoriaMetrics, Graphite, InfluxDB, moto and OpenSearch judge a good release and two bad ones',
+  title:
+    'analysis with VictoriaMetrics, Graphite, InfluxDB, moto or OpenSearch promotes a good release and rolls back bad ones',
   alone: true,
   components: ['stores'],
   run: async (context) => {

@@ -114,7 +114,7 @@ const startGraphite: ProviderStarter = async (processes, folder) => {
     // A glob finds a series only after carbon has created its Whisper file.
     const hasWhisperFile = (path: string): boolean =>
       Boolean(fs.statSync(`${join(folder, 'whisper', ...path.split('.'))}.wsp`, { throwIfNoEntry: false })?.size);
-    await processes.until('the files of carbon', () => points.every(([path]) => hasWhisperFile(path)));
+    await processes.until("carbon's Whisper files", () => points.every(([path]) => hasWhisperFile(path)));
   };
   return { name: 'graphite', version: `Graphite ${readInstalledVersion('graphite-web')}`, url, add };
 };

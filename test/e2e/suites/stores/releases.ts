@@ -75,11 +75,11 @@ const runReleaseWithProvider = async (
   ];
   const isAsExpected = actual === expected && !run.log.includes('was not analysed');
   context.claims.claim(
-    `${provider.version}: a release that fails ${failurePercent} % ends as ${expected}`,
+    `${provider.version}: a release with ${failurePercent}% errors ends as ${expected}`,
     isAsExpected,
     isAsExpected ? run.outputs['reason'] : formatLogTail(run),
   );
-  return `${failurePercent} %: ${run.outputs['status']} after ${Math.round((run.endedAt - run.startedAt) / 1000)} s, ${harmed} harmed`;
+  return `${failurePercent}% errors: ${run.outputs['status']} after ${Math.round((run.endedAt - run.startedAt) / 1000)} s, ${harmed} failed requests`;
 };
 
 /** Runs three releases concurrently, while their access log is shipped to the metrics provider. */

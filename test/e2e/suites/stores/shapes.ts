@@ -31,51 +31,56 @@ const REAL_PROVIDER_CASES: readonly (readonly [
 ])[] = [
   [
     'opensearch',
-    'refuses a field of text',
+    'rejects a query on a text field',
     buildErrorsMetricInput('workload:{{deployment}}'),
     /rejected the query.*keyword field/,
   ],
   [
     'opensearch',
-    'matches a keyword whole',
+    'matches the whole value of a keyword field',
     buildErrorsMetricInput('kubernetes.namespace:{{namespace}} workload.keyword:{{deployment}}'),
     /,90\]\]\}\],"fail/,
   ],
-  ['opensearch', 'answers a GET', SERVICE_PROXY_INPUTS, /,90\]\]/],
+  ['opensearch', 'accepts a GET, as the service proxy sends it', SERVICE_PROXY_INPUTS, /,90\]\]/],
   [
     'opensearch',
-    'names a wrong query',
+    'reports an invalid query',
     buildErrorsMetricInput('kubernetes.pod.name:/{{pods}}/ AND ('),
     /rejected the query.*Failed to parse/,
   ],
-  ['opensearch', 'names a missing index', { 'store-settings': 'index: none-*' }, /no index matches/],
+  ['opensearch', 'reports a missing index', { 'store-settings': 'index: none-*' }, /no index matches/],
   [
     'influxdb',
-    'takes the differences of counters',
+    'computes increases from cumulative counters',
     buildErrorsMetricInput(`SELECT non_negative_difference(max(total)) ${INFLUX_FROM_WHERE}`),
     /,48\]\]/,
   ],
   [
     'influxdb',
-    'names a wrong query',
+    'reports an invalid query',
     buildErrorsMetricInput(`SELECT sum( ${INFLUX_FROM_WHERE}`),
     /rejected the query.*error parsing/,
   ],
-  ['influxdb', 'names a missing database', { 'store-settings': 'database: none' }, /check `database`/],
+  ['influxdb', 'reports a missing database', { 'store-settings': 'database: none' }, /check `database`/],
   [
     'cloudwatch',
-    'subtracts responses from requests',
+    'counts unanswered requests as requests minus responses',
     { metrics: JSON.stringify([ALB_UNANSWERED_METRIC]) },
     /,90\]\]\}\],"failures":\[\]/,
   ],
-  ['graphite', 'counts without pods', { 'store-settings': '' }, /"pod":null.*,90\]\]/],
+  ['graphite', 'counts requests without a pod breakdown', { 'store-settings': '' }, /"pod":null.*,90\]\]/],
   [
     'graphite',
-    'names a wrong query',
+    'reports an invalid query',
     buildErrorsMetricInput('nothing(stats_counts.{{pods}})'),
     /rejected the query.*nothing/,
   ],
-  ['graphite', 'refuses buckets finer than its points', { 'store-settings': 'bucket: 5s' }, /10s apart/],
+  [
+    'graphite',
+    'rejects a bucket that is shorter than the stored resolution',
+    { 'store-settings': 'bucket: 5s' },
+    /10s apart/,
+  ],
 ];
 
 type RecordAssertion = (text: string, holds: boolean, measured: string) => void;

@@ -51,7 +51,7 @@ const WAVE_CASES: readonly WaveCase[] = [
     versions: ['3.0', '1.0', '1.0'],
   },
   {
-    title: 'all in step',
+    title: 'all regions at the same time',
     workflow: 'in step',
     version: '4.0',
     odd: {},
@@ -112,15 +112,18 @@ const runWaveCase = async (
     ({ sha, context: name }) => sha === headSha && name.endsWith('(all clusters)'),
   );
   const signs = comments.map((body) => [...(body.match(/(?<=^\| )[^|\s-]+/gm) ?? []), overallStatus?.state].join(' '));
-  expectEqual('jobs', jobs, waveCase.jobs);
-  expectEqual('one comment, a row each, the status of the worst', signs, [waveCase.signs]);
+  expectEqual('each job has the expected status', jobs, waveCase.jobs);
+  expectEqual('one comment has a row for each cluster, and the overall commit status is the worst result', signs, [
+    waveCase.signs,
+  ]);
   expectEqual(
-    'what the clusters run',
+    'each cluster runs the expected version',
     after.map(({ versions }) => versions),
     waveCase.versions,
   );
   const requests = after.map((stats, index) => stats.requests - (before[index]?.requests ?? 0));
-  if (waveCase.jobs['rest']?.length === 0) expectEqual('requests to the clusters behind it', requests.slice(1), [0, 0]);
+  if (waveCase.jobs['rest']?.length === 0)
+    expectEqual("the second wave's clusters get no API requests", requests.slice(1), [0, 0]);
   context.claims.note('requests to GitHub', github.requests.length - requestsBefore);
   context.claims.print(comments.join('\n'));
 };
@@ -136,14 +139,18 @@ const runWavesSuite = async (context: SuiteContext): Promise<void> => {
     for (const waveCase of WAVE_CASES) await runWaveCase(context, regions, github, waveCase);
     const stats = await fetchAllRegionStats(regions);
     const uids = stats.map(({ uid }) => uid.slice(0, 8));
-    claims.claim('they are three API servers', new Set(uids).size === 3, uids);
+    claims.claim('the regions have three separate API servers', new Set(uids).size === 3, uids);
     for (const { sent, lost } of stats) claims.figure({ kind: 'requests', sent, lost });
     claims.claim(
       'no request is lost',
       stats.every(({ sent, lost }) => sent > 0 && lost === 0),
       stats.map(({ sent, lost }) => `${lost} of ${sent}`),
     );
-    claims.claim('GitHub is asked as it describes itself', github.violations.length === 0, github.violations);
+    claims.claim(
+      "every GitHub request matches GitHub's OpenAPI description",
+      github.violations.length === 0,
+      github.violations,
+    );
   } finally {
     await Promise.all([...regions.map((region) => region.stop()), github.stop()]);
     gitHubRelay.close();
@@ -153,7 +160,7 @@ const runWavesSuite = async (context: SuiteContext): Promise<void> => {
 export const wavesSuite: E2eSuite = {
   name: 'waves',
   title:
-    'the workflows of docs/guides/multiple-clusters.md on three stacks: one comment, and a bad region stops those behind it',
+    'the workflows in docs/guides/multiple-clusters.md share one comment across three clusters, and a bad region stops the rest',
   alone: true,
   run: runWavesSuite,
 };

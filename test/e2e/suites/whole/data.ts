@@ -16,9 +16,13 @@ const readDatabaseIdentity = async (app: HelmApp): Promise<readonly string[]> =>
 ];
 
 const expectDatabaseUnchanged = async (app: HelmApp, event: string, before: readonly string[]): Promise<void> => {
-  app.same(`the database and its password are as before after ${event}`, await readDatabaseIdentity(app), before);
+  app.same(
+    `the database objects and the password are unchanged after ${event}`,
+    await readDatabaseIdentity(app),
+    before,
+  );
   const policies = await app.field(DATABASE_OBJECTS, '.items[*].metadata.annotations.helm\\.sh/resource-policy');
-  app.same(`no \`keep\` of the action's is left after ${event}`, policies, '');
+  app.same(`no \`helm.sh/resource-policy\` annotation from the action remains after ${event}`, policies, '');
 };
 
 const readDeploymentImage = (app: HelmApp, deployment = 'web'): Promise<string> =>
@@ -29,10 +33,10 @@ const runDatabaseSurvivesRollbackCase = async (app: HelmApp): Promise<void> => {
   const badRun = await app.upgrade('--set tag=v2-never,database=true,jobHook=pre-upgrade', { 'ready-timeout': '15s' });
   app.expectOutcome('a bad release with a new database', badRun, 'rolled-back, canary-not-ready');
   const database = await readDatabaseIdentity(app);
-  app.same('its four objects stay', database[0]?.split(' ').length, 4);
+  app.same("the database's four objects are kept after the rollback", database[0]?.split(' ').length, 4);
   const [command = ''] = /kubectl delete --namespace .*/.exec(badRun.summary) ?? [];
   const removed = await app.kubectl([...command.split(' ').slice(1), '--dry-run=server', '-o', 'name']);
-  app.same('the command in the report would remove them', removed.trim().split('\n').length, 4);
+  app.same("the report's `kubectl delete` command would delete the four objects", removed.trim().split('\n').length, 4);
 
   app.expectOutcome(
     'the next release',
@@ -40,17 +44,21 @@ const runDatabaseSurvivesRollbackCase = async (app: HelmApp): Promise<void> => {
     PROMOTED_OUTCOME,
   );
   await expectDatabaseUnchanged(app, 'the next release', database);
-  app.same('a key that the fix removed is gone', await app.field('secret/db', '.data.BROKEN'), '');
+  app.same('a Secret key that the next release dropped is removed', await app.field('secret/db', '.data.BROKEN'), '');
   const stored = await app.helm('get', 'manifest', 'shop');
-  app.same("Helm's revision has that password too", stored.output.includes(database[2] ?? ''), true);
-  app.same('Helm still has the hook', (await app.helm('get', 'hooks', 'shop')).output.includes('migrate'), true);
+  app.same("Helm's stored manifest has the same password", stored.output.includes(database[2] ?? ''), true);
+  app.same(
+    '`helm get hooks` still lists the migration hook',
+    (await app.helm('get', 'hooks', 'shop')).output.includes('migrate'),
+    true,
+  );
 
   const rollbackRun = await app.start({ command: 'rollback', helm: 'upgrade shop', 'skip-analysis': 'true' }).done;
   app.expectOutcome('`command: rollback`', rollbackRun, PROMOTED_OUTCOME);
   app.same('stable has the first version again', await readDeploymentImage(app), 'registry.example/web:v1');
   await expectDatabaseUnchanged(app, '`command: rollback`', database);
   app.same(
-    'a plain upgrade adopts it',
+    'a plain `helm upgrade` adopts the database objects',
     (await app.helm('upgrade', 'shop', app.chart, '--set', 'tag=v4,database=true')).ok,
     true,
   );
@@ -65,7 +73,10 @@ const killDuringHelm = async (app: HelmApp, args: string): Promise<readonly stri
   action.kill('SIGKILL');
   process.kill(Number(fs.readFileSync(join(app.folder, 'pid'), 'utf8')), 'SIGKILL');
   await action.done;
-  app.same('the kill leaves the release pending', await app.revisions(), ['deployed', 'pending-upgrade']);
+  app.same('the kill leaves the Helm release in pending-upgrade', await app.revisions(), [
+    'deployed',
+    'pending-upgrade',
+  ]);
   return readDatabaseIdentity(app);
 };
 
@@ -76,7 +87,7 @@ const runKilledThenRerunCase = async (app: HelmApp): Promise<void> => {
   const database = await killDuringHelm(app, SLOW_RELEASE_ARGS);
   app.expectOutcome('the re-run', await app.upgrade(SLOW_RELEASE_ARGS), PROMOTED_OUTCOME);
   await expectDatabaseUnchanged(app, 'the re-run', database);
-  app.same('the interrupted revision has failed', await app.revisions(), ['superseded', 'failed', 'deployed']);
+  app.same('the interrupted revision is marked as failed', await app.revisions(), ['superseded', 'failed', 'deployed']);
 };
 
 const runKilledThenSweptCase = async (app: HelmApp): Promise<void> => {
@@ -84,9 +95,12 @@ const runKilledThenSweptCase = async (app: HelmApp): Promise<void> => {
   const database = await killDuringHelm(app, SLOW_RELEASE_ARGS);
   await app.start({ command: 'sweep', deployment: '', weights: '', interval: '', drain: '' }).done;
   await expectDatabaseUnchanged(app, 'a sweep', database);
-  app.same('a sweep without Helm unblocks the release', await app.revisions(), ['deployed', 'failed']);
+  app.same('a sweep marks the pending revision as failed, without running Helm', await app.revisions(), [
+    'deployed',
+    'failed',
+  ]);
   app.same(
-    'a plain upgrade works',
+    'a plain `helm upgrade` works after the sweep',
     (await app.helm('upgrade', 'shop', app.chart, '--set', 'tag=v2,database=true')).ok,
     true,
   );
@@ -102,7 +116,7 @@ const runHelmAtomicRollbackCase = async (app: HelmApp): Promise<void> => {
   const database = await readDatabaseIdentity(app);
   app.expectOutcome(`a release that ${flag} undoes`, await action.done, 'rolled-back, promote-failed');
   await expectDatabaseUnchanged(app, flag, database);
-  app.same('the worker that the upgrade created is gone', await readDeploymentImage(app, 'worker'), '');
+  app.same('the worker that the upgrade created is deleted', await readDeploymentImage(app, 'worker'), '');
 };
 
 const runHooksKeepDataCase = async (app: HelmApp): Promise<void> => {
@@ -116,7 +130,7 @@ const runHooksKeepDataCase = async (app: HelmApp): Promise<void> => {
   const readData = (): Promise<string> => app.field(`tenants.${group}/acme pvc/backups`, '.items[*].metadata.uid');
   const before = await readData();
   app.expectOutcome('a release with hooks', await app.upgrade(`--set tag=v2,${values}`), PROMOTED_OUTCOME);
-  app.same('the custom resource and the claim are the same objects', await readData(), before);
+  app.same('the custom resource and the PersistentVolumeClaim keep their UIDs', await readData(), before);
   app.same('the CRD is updated in place', await app.field(`crd/tenants.${group}`, '.metadata.labels.version'), 'v2');
   const hookEvents = 'events --field-selector involvedObject.name=migrate,reason=SuccessfulCreate';
   app.same(
@@ -130,8 +144,12 @@ const runHooksKeepDataCase = async (app: HelmApp): Promise<void> => {
     PROMOTED_OUTCOME,
   );
   const rollbackRun = await app.start({ command: 'rollback', helm: 'upgrade shop', 'skip-analysis': 'true' }).done;
-  app.expectOutcome('a rollback with the claim as its hook', rollbackRun, PROMOTED_OUTCOME);
-  app.same('they are still the same objects', await readData(), before);
+  app.expectOutcome('a rollback to a revision with a PersistentVolumeClaim hook', rollbackRun, PROMOTED_OUTCOME);
+  app.same(
+    'the custom resource and the PersistentVolumeClaim keep their UIDs after the rollback',
+    await readData(),
+    before,
+  );
 };
 
 /** Helm runs the rollback hooks of the revision that it returns to, which the new chart may no longer have. */
@@ -142,14 +160,14 @@ const runRollbackHooksCase = async (app: HelmApp): Promise<void> => {
   const flag = app.major === 3 ? '--atomic' : '--rollback-on-failure';
   const undoneRun = await app.upgrade(`--set tag=v2,worker=never ${flag} --timeout 15s`);
   app.expectOutcome(`a release that ${flag} undoes`, undoneRun, 'rolled-back, promote-failed');
-  app.same(`the hook is the same Secret after ${flag}`, await readSecret(), before);
+  app.same(`the hook's Secret keeps its UID after ${flag}`, await readSecret(), before);
 
   const goodRun = await app.upgrade(`--set tag=v3,jobHook=post-upgrade ${flag}`);
   app.expectOutcome('a good release', goodRun, PROMOTED_OUTCOME);
-  app.same('its post-upgrade hook ran', await app.field('job/migrate', '.status.succeeded'), '1');
+  app.same("the good release's post-upgrade hook ran", await app.field('job/migrate', '.status.succeeded'), '1');
   const rollbackRun = await app.start({ command: 'rollback', helm: 'upgrade shop', 'skip-analysis': 'true' }).done;
   app.expectOutcome('`command: rollback`', rollbackRun, PROMOTED_OUTCOME);
-  app.same('the hook is the same Secret after `command: rollback`', await readSecret(), before);
+  app.same("the hook's Secret keeps its UID after `command: rollback`", await readSecret(), before);
 };
 
 const runPruneCase = async (app: HelmApp): Promise<void> => {
@@ -193,7 +211,7 @@ const runPruneCase = async (app: HelmApp): Promise<void> => {
     'configmap/old configmap/moved statefulset/db pvc/data-db-0',
     '.items[*].metadata.name',
   );
-  app.same('only the ConfigMap that still has the label is gone', remainingNames, 'moved db data-db-0');
+  app.same('only the ConfigMap that still has the `prune` label is deleted', remainingNames, 'moved db data-db-0');
 };
 
 const runConcurrentUpgradesCase = async (app: HelmApp): Promise<void> => {
@@ -201,11 +219,12 @@ const runConcurrentUpgradesCase = async (app: HelmApp): Promise<void> => {
   await app.route('cart');
   const args = '--set deployments={web,cart},tag=v2 --set flags=1';
   const runs = await Promise.all(['web', 'cart'].map((deployment) => app.upgrade(args, { deployment })));
-  app.same('two runs at once take turns', runs.map(({ outputs }) => outputs['status']).toSorted(), [
-    'promoted',
-    'unchanged',
-  ]);
-  app.same('they make one revision', await app.revisions(), ['superseded', 'deployed']);
+  app.same(
+    'of two concurrent runs on one Helm release, one promotes and the other finds nothing to change',
+    runs.map(({ outputs }) => outputs['status']).toSorted(),
+    ['promoted', 'unchanged'],
+  );
+  app.same('the two runs create only one Helm revision', await app.revisions(), ['superseded', 'deployed']);
 };
 
 export const DATA_SAFETY_CASES: readonly HelmCase[] = [

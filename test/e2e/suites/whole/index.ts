@@ -28,13 +28,14 @@ const runHelmCase = async (context: SuiteContext, { name, play }: HelmCase, majo
     await play(app).finally(() => fs.rmSync(app.folder, { recursive: true, force: true }));
     await context.stack.kubectl(['delete', 'namespace', app.namespace, '--wait=false']);
   } catch (error) {
-    context.claims.claim(`${name}, Helm ${major}: it runs to its end`, false, String(error));
+    context.claims.claim(`${name}, Helm ${major}: the case finishes without an exception`, false, String(error));
   }
 };
 
 export const wholeReleaseSuite: E2eSuite = {
   name: 'whole',
-  title: '`helm` and `apply` delete no data, write nothing in a plan, show no secret, and leave Helm working',
+  title:
+    '`helm` and `apply` never delete data, write during a plan or leak secrets, and plain Helm still works afterwards',
   alone: true,
   needsHelm: true,
   run: async (context) => {

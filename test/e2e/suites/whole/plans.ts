@@ -119,11 +119,11 @@ const runGeneratedCommandLinesCase = async (app: HelmApp): Promise<void> => {
     '--install --create-namespace --atomic --set tag=v2,database=true,jobHook=pre-upgrade',
     { command: 'plan' },
   );
-  app.expectOutcome('a whole plan', plan, 'planned, planned');
+  app.expectOutcome('a full `command: plan`', plan, 'planned, planned');
 
   const requests = readAuditEvents(stack.auditLog, app.user);
   app.same(
-    `${rendered} of ${lines.length} lines render, with ${requests.length} requests`,
+    `${rendered} of ${lines.length} Helm command lines render, with ${requests.length} API requests`,
     rendered > 10 && requests.length > rendered,
     true,
   );

@@ -17,8 +17,15 @@ const listToolFailures = ({ chart }: HelmApp, password: string): readonly ToolFa
   const upgrade = (args: string): ActionInputs => ({ helm: `upgrade --install shop ${chart} ${args}` });
   const kustomization = (text: string): ActionInputs => ({ 'k8s/kustomization.yaml': text });
   return [
-    { what: 'a values file against a schema', inputs: upgrade('-f v.yaml'), files: { 'v.yaml': `pw: ${password}\n` } },
-    { what: 'a chart URL', inputs: { helm: 'upgrade --install shop shop --repo "http://ci:$PW@127.0.0.1:1/charts"' } },
+    {
+      what: 'a values file that violates the schema',
+      inputs: upgrade('-f v.yaml'),
+      files: { 'v.yaml': `pw: ${password}\n` },
+    },
+    {
+      what: 'a repository URL with a password',
+      inputs: { helm: 'upgrade --install shop shop --repo "http://ci:$PW@127.0.0.1:1/charts"' },
+    },
     {
       what: 'a value that a template cannot use',
       inputs: upgrade('-f v.yaml'),
@@ -32,7 +39,7 @@ const listToolFailures = ({ chart }: HelmApp, password: string): readonly ToolFa
     { what: '--set-file', inputs: upgrade('--set-file pw=pw.txt'), files: { 'pw.txt': password } },
     { what: 'a comma in --set', inputs: upgrade('--set pw="x,$PW"') },
     { what: 'broken --set-json', inputs: upgrade(`--set-json 'db={"password":"${password}"'`) },
-    { what: 'a values URL', inputs: upgrade('-f "http://127.0.0.1:1/v.yaml?token=$PW"') },
+    { what: 'a values URL with a token', inputs: upgrade('-f "http://127.0.0.1:1/v.yaml?token=$PW"') },
     {
       what: 'a token in a chart URL',
       inputs: { helm: `upgrade --install shop http://127.0.0.1:1/shop.tgz?sig=${password}` },
@@ -73,12 +80,11 @@ const runToolErrorsCase = async (app: HelmApp): Promise<void> => {
       `${log}${reports}`.includes(password),
       reports.includes(error.slice(0, 40)),
     ];
-    app.same(`${what} is rejected, logged, not leaked and not reported (${error.slice(0, 200)})`, actual, [
-      'rejected',
-      true,
-      false,
-      false,
-    ]);
+    app.same(
+      `${what}: rejected, with the tool's error only in the log and no secret leaked (${error.slice(0, 200)})`,
+      actual,
+      ['rejected', true, false, false],
+    );
   }
 };
 

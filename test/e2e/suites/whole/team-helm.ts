@@ -6,14 +6,18 @@ const readFieldManagers = (app: HelmApp): Promise<string> =>
 
 const expectPlainHelmUpgradeWorks = async (app: HelmApp, subject: string, size: string, tag: string): Promise<void> => {
   const { ok, output } = await app.helm('upgrade', 'shop', app.chart, '--set', `tag=${tag},flags=${size}`);
-  app.same(`a plain upgrade changes ${subject}`, ok ? await app.field('configmap/flags', '.data.SIZE') : output, size);
+  app.same(
+    `a plain \`helm upgrade\` changes ${subject}`,
+    ok ? await app.field('configmap/flags', '.data.SIZE') : output,
+    size,
+  );
 };
 
 const runNewObjectManagersCase = async (app: HelmApp): Promise<void> => {
   await app.install();
   app.expectOutcome('a release that adds a ConfigMap', await app.upgrade('--set tag=v2,flags=10'), PROMOTED_OUTCOME);
-  app.same('Helm is its only field manager', await readFieldManagers(app), 'helm');
-  await expectPlainHelmUpgradeWorks(app, 'it', '20', 'v2');
+  app.same("Helm is the new ConfigMap's only field manager", await readFieldManagers(app), 'helm');
+  await expectPlainHelmUpgradeWorks(app, 'the new ConfigMap', '20', 'v2');
 
   // Simulates version bbafa646 of the action, which created objects with its annotation and no field managers before
   // Helm applied them.
@@ -21,11 +25,15 @@ const runNewObjectManagersCase = async (app: HelmApp): Promise<void> => {
   await app.kubectl(['patch', 'configmap/flags', '--type=merge', '-p', '{"metadata":{"managedFields":[{}]}}']);
   await expectPlainHelmUpgradeWorks(app, 'nothing', '20', 'v2');
   app.same(
-    'an object left by an earlier version has a second manager',
+    'an object created by an earlier version of the action has a second field manager',
     await readFieldManagers(app),
     'helm before-first-apply',
   );
-  app.expectOutcome('the same release', await app.upgrade('--set tag=v2,flags=20'), 'unchanged, already-running');
+  app.expectOutcome(
+    'a repeat of the same release',
+    await app.upgrade('--set tag=v2,flags=20'),
+    'unchanged, already-running',
+  );
   await expectPlainHelmUpgradeWorks(app, 'the repaired object', '30', 'v2');
 };
 
@@ -45,14 +53,18 @@ const runFieldConflictCase = async (app: HelmApp): Promise<void> => {
     await app.upgrade('--set tag=v3 --force-conflicts'),
     PROMOTED_OUTCOME,
   );
-  app.same('the history has a revision that was never live', await app.revisions(), [
+  app.same("Helm's history has a superseded revision that was never deployed", await app.revisions(), [
     'superseded',
     'superseded',
     'failed',
     'deployed',
   ]);
   await app.start({ command: 'rollback', helm: 'upgrade shop', 'skip-analysis': 'true' }).done;
-  app.same('`command: rollback` skips it', await app.field('deployment/web', '..image'), 'registry.example/web:v1');
+  app.same(
+    '`command: rollback` skips the revision that was never deployed',
+    await app.field('deployment/web', '..image'),
+    'registry.example/web:v1',
+  );
 };
 
 const runHaltedRerunCase = async (app: HelmApp): Promise<void> => {
@@ -69,7 +81,7 @@ const runRestoredConfigMapCase = async (app: HelmApp): Promise<void> => {
   await app.helm('upgrade', 'shop', app.chart, '--set', 'tag=v2', '--wait');
   const rollbackRun = await app.start({ command: 'rollback', helm: 'upgrade shop', 'skip-analysis': 'true' }).done;
   app.expectOutcome('a rollback that restores a ConfigMap', rollbackRun, PROMOTED_OUTCOME);
-  await expectPlainHelmUpgradeWorks(app, 'it', '20', 'v1');
+  await expectPlainHelmUpgradeWorks(app, 'the restored ConfigMap', '20', 'v1');
 };
 
 export const TEAM_HELM_CASES: readonly HelmCase[] = [
