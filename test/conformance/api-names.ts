@@ -60,8 +60,8 @@ export const defineRbacResourceNamesTests = (connect: () => Promise<AdminConnect
   });
 
   test.each([
-    ['a list of all', '', 'list', ''],
-    ['a watch of all', '?watch=1', 'watch', ''],
+    ['a list of all ConfigMaps', '', 'list', ''],
+    ['a watch of all ConfigMaps', '?watch=1', 'watch', ''],
     ['a list of another name', '?fieldSelector=metadata.name%3Dother', 'list', 'other'],
     ['a watch of another name', '?watch=1&fieldSelector=metadata.name%3Dother', 'watch', 'other'],
   ])('resourceNames do not allow %s', async (_description, query, verb, name) => {

@@ -147,14 +147,14 @@ const defineJsonPatchTests = (context: WriteTestContext): void => {
   });
 
   test.each([
-    ['a test that fails', [{ op: 'test', path: '/data/k', value: 'other' }]],
-    ['a test for nothing where there is something', [{ op: 'test', path: '/data/k', value: null }]],
-    ['a test of a member that is missing', [{ op: 'test', path: '/data/nope', value: 'x' }]],
-    ['a test below a parent that is missing', [{ op: 'test', path: '/metadata/annotations/x', value: null }]],
-    ['the removal of a member that is missing', [{ op: 'remove', path: '/data/nope' }]],
-    ['the replacement of an item that is missing', [{ op: 'replace', path: '/metadata/labels/0/x', value: 'x' }]],
-    ['an addition below a parent that is missing', [{ op: 'add', path: '/metadata/annotations/x', value: '1' }]],
-    ['an operation that is none', [{ op: 'bogus', path: '/data/k' }]],
+    ['a test with the wrong value', [{ op: 'test', path: '/data/k', value: 'other' }]],
+    ['a test for null on a field that is set', [{ op: 'test', path: '/data/k', value: null }]],
+    ['a test of a missing field', [{ op: 'test', path: '/data/nope', value: 'x' }]],
+    ['a test below a missing parent', [{ op: 'test', path: '/metadata/annotations/x', value: null }]],
+    ['a remove of a missing field', [{ op: 'remove', path: '/data/nope' }]],
+    ['a replace of a missing item', [{ op: 'replace', path: '/metadata/labels/0/x', value: 'x' }]],
+    ['an add below a missing parent', [{ op: 'add', path: '/metadata/annotations/x', value: '1' }]],
+    ['an unknown operation', [{ op: 'bogus', path: '/data/k' }]],
   ])('rejects a JSON Patch with a 422 and changes nothing: %s', async (description, operations) => {
     const name = description.replaceAll(/[^a-z]+/gi, '-').toLowerCase();
     await createConfigMap(name);

@@ -117,7 +117,7 @@ const createProviderOptions = (
       ...(await callBackend(method, url, body, headers)),
     }),
   };
-  const failIfCalled = (): never => assert.fail('no store needs this');
+  const failIfCalled = (): never => assert.fail('no metrics provider should call this');
   const cluster: MetricsProviderOptions['cluster'] = {
     list: async () => ({
       kind: 'ok',

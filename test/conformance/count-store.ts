@@ -72,7 +72,7 @@ const buildFaultCase = (trouble: ProviderFault, says: string, expectedMessage: R
 export const VENDOR_CONFORMANCE_CASES: readonly VendorConformanceCase[] = [
   {
     name: 'value',
-    says: 'gives running totals of each version from the first bucket on, with its first and last second',
+    says: "returns each version's running totals from the first bucket on, including a bucket's first and last second",
     run: async (vendor) => {
       await vendor.add([
         ...buildHits(vendor, STABLE_POD_NAME, 0, 40),
@@ -90,7 +90,7 @@ export const VENDOR_CONFORMANCE_CASES: readonly VendorConformanceCase[] = [
   },
   {
     name: 'number',
-    says: 'answers a query with the newest bucket that is trusted',
+    says: "returns a query's value from the newest bucket that is old enough to trust",
     run: async (vendor) => {
       await vendor.add([0, 1, 2].flatMap((bucket) => buildHits(vendor, STABLE_POD_NAME, bucket, 2)));
       const [stable, canary] = await vendor.values(2);
@@ -106,7 +106,7 @@ export const VENDOR_CONFORMANCE_CASES: readonly VendorConformanceCase[] = [
   },
   {
     name: 'names',
-    says: "counts no pod whose name only holds that of a version's",
+    says: "does not count pods whose names merely contain a version's pod name",
     run: async (vendor) => {
       await vendor.add(
         [STABLE_POD_NAME, `old-${STABLE_POD_NAME}`, `${STABLE_POD_NAME}-job-x2x4z`, CANARY_POD_NAME].flatMap((pod) =>
@@ -121,7 +121,7 @@ export const VENDOR_CONFORMANCE_CASES: readonly VendorConformanceCase[] = [
   },
   {
     name: 'empty',
-    says: 'has no data, and no 0, where nothing was counted',
+    says: 'returns no data instead of 0 if there were no requests',
     run: async (vendor) => {
       assert.deepEqual(
         (await vendor.counts(1)).map(({ kind }) => kind),
@@ -135,7 +135,7 @@ export const VENDOR_CONFORMANCE_CASES: readonly VendorConformanceCase[] = [
   },
   {
     name: 'late',
-    says: 'tells neither a bucket that is too young nor one that has not arrived, and both when they are there',
+    says: 'omits buckets that are too recent or have not arrived, and includes them later',
     run: async (vendor) => {
       await vendor.add([...buildHits(vendor, STABLE_POD_NAME, 0, 10), ...buildHits(vendor, STABLE_POD_NAME, 2, 30)]);
       assert.equal(formatRunningTotals(vendor, (await vendor.counts(2))[0]), '0/0 10/0');
@@ -145,7 +145,7 @@ export const VENDOR_CONFORMANCE_CASES: readonly VendorConformanceCase[] = [
   },
   {
     name: 'corrected',
-    says: 'counts what is added to an earlier bucket once, with the next one',
+    says: 'counts late data for an earlier bucket once, in the next bucket',
     run: async (vendor) => {
       await vendor.add(buildHits(vendor, STABLE_POD_NAME, 0, 100));
       assert.equal(formatRunningTotals(vendor, (await vendor.counts(1))[0]), '0/0 100/0');
@@ -160,23 +160,27 @@ export const VENDOR_CONFORMANCE_CASES: readonly VendorConformanceCase[] = [
   },
   buildFaultCase(
     'partial',
-    'takes nothing of an answer that is not whole',
+    'treats a partial response as an error',
     /partial response|timed out|is not from the Graphite/,
   ),
   buildFaultCase(
     'refused',
-    'says that the credentials were refused, without them',
+    'reports rejected credentials without revealing them',
     /rejected the credentials \(403\): not valid: \(\*{3}\)/,
   ),
   buildFaultCase(
     'invalid',
-    'gives the words of the store about a query',
+    "passes on the provider's error message for an invalid query",
     /rejected the query \(400\): unexpected token/,
   ),
-  buildFaultCase('broken', 'takes a page for no answer', /is not from the|did not finish/),
+  buildFaultCase(
+    'broken',
+    "treats a response that is not from the provider's API as an error",
+    /is not from the|did not finish/,
+  ),
   {
     name: 'limited',
-    says: 'stays away for as long as the store asks',
+    says: 'sends no requests until the Retry-After delay has passed',
     trouble: 'limited',
     run: async (vendor) => {
       const retryAfterBuckets = Math.ceil(PROVIDER_RETRY_AFTER_MS / vendor.bucketMs);

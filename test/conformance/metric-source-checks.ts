@@ -26,8 +26,8 @@ export const defineProviderCheckTests = (
         ['several series', { kind: 'several' }, 'metric-invalid'],
         ['no series', { kind: 'empty' }, 'metric-not-found'],
         ['a refusal of the query', { kind: 'invalid' }, 'metric-invalid'],
-        ['a refusal of the credentials', { kind: 'status', status: 401 }, 'metrics-unreachable'],
-        ['silence', { kind: 'silent' }, 'metrics-unreachable'],
+        ['rejected credentials', { kind: 'status', status: 401 }, 'metrics-unreachable'],
+        ['a timeout', { kind: 'silent' }, 'metrics-unreachable'],
         ['an answer that is not all', { kind: 'partial', answer: { kind: 'value', value: 1 } }, 'metrics-unreachable'],
       ]),
     )('reports the matching error code for %s', async (_name, scripted, code) => {
@@ -88,9 +88,9 @@ export const defineSeriesCheckTests = (name: string, { signal, subject, checkOf 
     });
 
     test.each<[string, ScriptedResponse, string, string]>([
-      ['without data', { kind: 'empty' }, 'metric-not-found', 'no data'],
-      ['that is native', { kind: 'native-histogram' }, 'metric-invalid', 'native'],
-      ['without bounds', { kind: 'counter', points: [[POLL_FROM, 1]] }, 'metric-invalid', '`le`'],
+      ['with no data', { kind: 'empty' }, 'metric-not-found', 'no data'],
+      ['in the native format', { kind: 'native-histogram' }, 'metric-invalid', 'native'],
+      ['without `le` labels', { kind: 'counter', points: [[POLL_FROM, 1]] }, 'metric-invalid', '`le`'],
       ['without +Inf', { kind: 'series', series: HISTOGRAM_SERIES.slice(0, -1) }, 'metric-invalid', '+Inf'],
     ])('reports an error for a histogram %s', async (_name, scripted, code, expectedText) => {
       expect((await checkOf(scripted, buildLatencyQuery)).findings).toMatchObject([

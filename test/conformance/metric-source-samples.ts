@@ -79,11 +79,11 @@ export const defineProviderSampleTests = (
 
   describe(`${name}: secrets`, () => {
     test.each<[string, ScriptedResponse]>([
-      ['a refused query', { kind: 'invalid' }],
-      ['refused credentials', { kind: 'status', status: 401 }],
+      ['a rejected query', { kind: 'invalid' }],
+      ['rejected credentials', { kind: 'status', status: 401 }],
       ['a server error', { kind: 'status', status: 500 }],
-      ['an answer that is not all', { kind: 'partial', answer: { kind: 'value', value: 1 } }],
-      ['silence', { kind: 'silent' }],
+      ['a partial response', { kind: 'partial', answer: { kind: 'value', value: 1 } }],
+      ['a timeout', { kind: 'silent' }],
     ])('keeps secrets out of the message about %s', async (_name, scripted) => {
       const texts = await subject(
         () => scripted,

@@ -116,7 +116,7 @@ export const defineReplicaHistogramAndHistoryTests = (
 
     test.each<[string, ScriptedResponse]>([
       ['a native histogram', { kind: 'native-histogram' }],
-      ['series without bounds', { kind: 'counter', points: [[POLL_FROM, 1]] }],
+      ['series without `le` labels', { kind: 'counter', points: [[POLL_FROM, 1]] }],
     ])('returns `metric-invalid` if a latency query finds %s', async (_name, scripted) => {
       expect(await sampleOf(scripted, buildLatencyQuery)).toMatchObject([
         { kind: 'error', code: 'metric-invalid', message: expect.stringContaining('histogram') },

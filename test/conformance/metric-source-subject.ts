@@ -108,7 +108,7 @@ export const createProviderHarness = (
   ): Promise<Value> => {
     let fixture: ProviderFixture | null = null;
     const getFixture = (): ProviderFixture => {
-      if (fixture === null) throw new Error('asked before it was started');
+      if (fixture === null) throw new Error('the fixture was used before it was started');
       return fixture;
     };
     fixture = await start((query) => script(query, getFixture));

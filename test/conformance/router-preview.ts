@@ -149,7 +149,8 @@ const defineCohortRoutingTests = (fixture: RouterFixture, cohort: Cohort, use: '
         const [closed, open] = [false, true].map((isOpen) =>
           setTraffic(started, buildTraffic(weight, isOpen), original),
         );
-        if (closed === undefined || open === undefined) throw new Error('there are two');
+        if (closed === undefined || open === undefined)
+          throw new Error('expected one snapshot with and one without cohort routing');
         for (const snapshot of [open, setTraffic(open, buildTraffic(weight, false), original)]) {
           expect(listFindings(snapshot)).toEqual(listFindings(closed));
           expect(listCandidateRoutes(snapshot)).toEqual(listCandidateRoutes(closed));
@@ -195,7 +196,8 @@ const defineCohortRoutingTests = (fixture: RouterFixture, cohort: Cohort, use: '
         const [closed, open] = [false, true].map((isOpen) =>
           applyInsertion(setTraffic(started, buildTraffic(firstWeight, isOpen), original)),
         );
-        if (closed === undefined || open === undefined) throw new Error('there are two');
+        if (closed === undefined || open === undefined)
+          throw new Error('expected one snapshot with and one without cohort routing');
 
         const rolledBack = driver.back(open, original);
 

@@ -38,7 +38,9 @@ export const defineRouterStickyTests = (fixture: RouterFixture): void => {
   const setTraffic = (snapshot: ClusterSnapshot, traffic: Traffic, original: Json): ClusterSnapshot => {
     const planned = planTraffic(snapshot, traffic, original);
     if (!planned.ok) throw new Error(planned.problem);
-    expect(planned.value.length, 'one write for weights and cookies').toBeLessThanOrEqual(written.length);
+    expect(planned.value.length, 'weights and cookies must change in one write per object').toBeLessThanOrEqual(
+      written.length,
+    );
     return applyRequestsOrThrow(snapshot, planned.value, onWrite);
   };
   const readTraffic = (snapshot: ClusterSnapshot, original: Json): unknown => {

@@ -427,7 +427,7 @@ export const defineRouterConformanceTests = (fixture: RouterFixture): void => {
         expect(router.planRollback(driver.read(snapshot), target, guard, original)).toEqual([]);
       });
 
-      test(`${fixture.wholeText === true ? 'made again, ' : ''}a rollback patch undoes a weight that was written after it was first planned`, () => {
+      test(`${fixture.wholeText === true ? 'when planned again, ' : ''}a rollback patch undoes a weight that was written after it was first planned`, () => {
         const { world: snapshot, original } = driver.start(world);
         const low = driver.set(snapshot, firstWeight, original);
         const requests = router.planRollback(driver.read(low), target, guard, original);
@@ -537,9 +537,9 @@ export const defineRouterConformanceTests = (fixture: RouterFixture): void => {
 
       test.each([
         ['null', null],
-        ['a text', 'x'],
+        ['a string', 'x'],
         ['a list', [1, 2]],
-        ['an object of something else', { a: { b: [null, { index: 'x' }] } }],
+        ['an object with the wrong shape', { a: { b: [null, { index: 'x' }] } }],
       ])('still rolls back if the saved `original` is %s', (_name, corruptOriginal) => {
         const { world: started, original } = driver.start(world);
         const snapshot = driver.set(started, firstWeight, original);

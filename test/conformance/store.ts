@@ -118,8 +118,8 @@ const buildStateStoreRbacRules = (name: string, withWatch: boolean): readonly Gr
 
 const defineCommandTests = (context: StateStoreTestContext): void => {
   test.each([
-    ['by a watch of its name', 'watched', true],
-    ['by reading, without the right to watch', 'polled', false],
+    ['through a watch of its ConfigMap', 'watched', true],
+    ['by polling, without the `watch` permission', 'polled', false],
   ])('receives a submitted command %s, and acknowledges it', async (_how, deployment, withWatch) => {
     const { entrance, admin } = context;
     const { namespace } = entrance;

@@ -26,7 +26,7 @@ export const createClusterSnapshot = (entries: readonly SnapshotEntry[]): Cluste
 
 export const getSnapshotObject = (snapshot: ClusterSnapshot, ref: ObjectRef): KubeObject => {
   const object = snapshot.get(toCacheKey(ref));
-  if (object === undefined) throw new Error(`the test's world has no ${toCacheKey(ref)}`);
+  if (object === undefined) throw new Error(`the snapshot has no ${toCacheKey(ref)}`);
   return object;
 };
 
@@ -87,7 +87,7 @@ const handleCreateRequest = (
   { ref, body }: WriteRequest,
   onWrite: WriteHook = (object) => object,
 ): RequestOutcome => {
-  if (snapshot.has(toCacheKey(ref))) return { refused: 'the object is there already (409)' };
+  if (snapshot.has(toCacheKey(ref))) return { refused: 'the object already exists (409)' };
   const object = onWrite(structuredClone(body) as never);
   const identity = { uid: `uid-${snapshot.size}-${ref.name}`, generation: 1, resourceVersion: '1' };
   return {
@@ -108,7 +108,7 @@ const handleDeleteRequest = (snapshot: ClusterSnapshot, { ref, body }: WriteRequ
   const { preconditions } = body as { preconditions: { uid: string; resourceVersion: string } };
   const { uid, resourceVersion } = object.metadata;
   const isSame = uid === preconditions.uid && resourceVersion === preconditions.resourceVersion;
-  return isSame ? { world: withDeletedObjects(snapshot, [ref]) } : { refused: 'a precondition does not hold (409)' };
+  return isSame ? { world: withDeletedObjects(snapshot, [ref]) } : { refused: 'a precondition failed (409)' };
 };
 
 /**
@@ -118,9 +118,9 @@ const handleWriteRequest = (snapshot: ClusterSnapshot, request: WriteRequest, on
   if (request.verb === 'create') return handleCreateRequest(snapshot, request, onWrite);
   if (request.verb === 'delete') return handleDeleteRequest(snapshot, request);
   if (request.contentType !== 'application/json-patch+json')
-    throw new Error(`a router patches by JSON Patch only, this is ${request.contentType}`);
+    throw new Error(`routers must use JSON Patch, but this request is ${request.contentType}`);
   const object = snapshot.get(toCacheKey(request.ref));
-  if (object === undefined) return { refused: 'the object is not there (404)' };
+  if (object === undefined) return { refused: 'the object was not found (404)' };
   let next: KubeObject;
   try {
     next = applyJsonPatchLikeApiServer(object, request.body);
