@@ -25,7 +25,7 @@ const hashTrace = (trace: ScheduleTrace): string =>
 
 const describeRunOutcome = (run: RunRecord): string => {
   const interruption = run.interrupted === null ? '' : ` after a ${run.interrupted.how}`;
-  return `${run.name} (${run.command}) ${getRunStatusOutput(run) || 'said nothing'}${interruption}, ${run.outputs['reason-code'] ?? '-'}`;
+  return `${run.name} (${run.command}) ${getRunStatusOutput(run) || 'set no status'}${interruption}, ${run.outputs['reason-code'] ?? '-'}`;
 };
 
 const formatTimeline = (trace: ScheduleTrace): readonly string[] => {
@@ -33,7 +33,7 @@ const formatTimeline = (trace: ScheduleTrace): readonly string[] => {
   const formatTime = (ms: number): string => new Date(ms).toISOString().slice(11, 21);
   const weightChanges = listWeightChanges(trace).map(({ at: when, to, byHand }) => ({
     when,
-    text: `the canary has ${Math.round(to * 1000) / 10} %${byHand ? ', by hand' : ''}`,
+    text: `canary weight ${Math.round(to * 1000) / 10}%${byHand ? ', set externally' : ''}`,
   }));
   const events = trace.happened.map(({ at: when, act }) => ({ when, text: JSON.stringify(act) }));
   const moments = [...trace.moments].map(([moment, when]) => ({ when, text: moment }));

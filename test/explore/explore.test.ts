@@ -68,7 +68,7 @@ describe('planted defects', () => {
 });
 
 describe('schedule shrinking', () => {
-  const invariantName = 'a promise';
+  const invariantName = 'an invariant';
   /** A fake run whose invariant is violated by a kill event, whatever else happens. */
   const runSchedule = async (schedule: Schedule): Promise<ScheduleResult> => ({
     schedule,

@@ -3,20 +3,20 @@ import { CPU_COUNT } from './workers.ts';
 
 export const EXPLORE_HELP = `npm run explore -- [OPTIONS]
 
-Whole releases with random faults, latencies, kills, commands, changes by others and second runs, in virtual time. Each is
-held against what users were promised; one that breaks a promise is shrunk to the shortest schedule that still does.
+Runs whole releases in virtual time, with random faults, latencies, kills, commands, external changes and second runs.
+Each release is checked against the invariants. A schedule that violates one is shrunk to the shortest that still does.
 
   --from N         the first seed (1)
-  --count N        how many releases (80, about a minute)
-  --seed N         one release, with its whole story
-  --schedule JSON  the same for a schedule as a finding prints it
-  --each           a line for every release, with a hash of its story
-  --defects        plants known defects in turn; each must be found within --count releases (200)
-  --only WORDS     only defects whose name has these words
-  --workers N      processes (${CPU_COUNT})
-  --help           this text
+  --count N        the number of releases (80, about a minute)
+  --seed N         run one release, and print its timeline and logs
+  --schedule JSON  run one schedule that a finding printed, and print its timeline and logs
+  --each           print a line for every release, with a hash of its trace
+  --defects        plant each known defect in turn; each must be found within --count releases (200)
+  --only WORDS     plant only the defects whose name contains WORDS
+  --workers N      the number of worker processes (${CPU_COUNT})
+  --help           print this text
 
-Exit code 1 when a promise was broken, or a planted defect was not found.
+The exit code is 1 if an invariant was violated, or a planted defect was not found.
 `;
 
 export interface ExploreOptions {
@@ -34,7 +34,7 @@ export interface ExploreOptions {
 const parsePositiveIntegerFlag = (name: string, text: string | undefined): number | null => {
   if (text === undefined) return null;
   const number = Number(text);
-  if (!Number.isInteger(number) || number < 1) throw new Error(`--${name} is ${text}; it takes a whole number from 1`);
+  if (!Number.isInteger(number) || number < 1) throw new Error(`--${name} must be a positive integer, but is ${text}`);
   return number;
 };
 

@@ -172,7 +172,7 @@ const runAllReleases = async (scheduleRun: ScheduleRun): Promise<Pick<ScheduleTr
 
 /** Waits briefly for the canary's pods to be garbage-collected, so that any effect on users is recorded. */
 const waitForPodCleanup = (sandbox: Sandbox): Promise<void> =>
-  sandbox.until('the collector', () => listRolloutLeftovers(sandbox, 'pods').length === 0, 3_000).catch(() => {});
+  sandbox.until('garbage collection', () => listRolloutLeftovers(sandbox, 'pods').length === 0, 3_000).catch(() => {});
 
 const collectTrace = (
   scheduleRun: ScheduleRun,

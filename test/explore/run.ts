@@ -28,14 +28,14 @@ const formatShrunkFinding = (
   says: string,
 ): readonly string[] => [
   `\n✗ seed ${schedule.seed}: ${says}`,
-  `  seen: ${shortest.broken.find((violation) => violation.says === says)?.seen}`,
-  '  the shortest schedule that breaks it:',
+  `  observed: ${shortest.broken.find((violation) => violation.says === says)?.seen}`,
+  '  shortest schedule that violates the invariant:',
   ...describeSchedule(shortest.schedule).map((line) => `    ${line}`),
-  `  it ended: ${shortest.ended}`,
-  '  the end of the log:',
+  `  outcomes: ${shortest.ended}`,
+  '  end of the log:',
   ...shortest.lines.slice(-LOG_LINES).map((line) => `    ${line}`),
-  `  again: npm run explore -- --schedule '${JSON.stringify(shortest.schedule)}'`,
-  `  as it was drawn: npm run explore -- --seed ${schedule.seed}`,
+  `  to replay this schedule: npm run explore -- --schedule '${JSON.stringify(shortest.schedule)}'`,
+  `  to replay the original: npm run explore -- --seed ${schedule.seed}`,
 ];
 
 /** Runs many random releases, and reports each violated invariant once. */
@@ -55,8 +55,8 @@ const exploreSeeds = async ({ from, count, each, workers }: ExploreOptions): Pro
         );
     }
   });
-  printLines('', `${seeds.length} releases from seed ${from}: ${violationCounts.size} promises broken`);
-  printLines(...[...violationCounts].map(([says, times]) => `  ${says}: in ${times}`));
+  printLines('', `${seeds.length} releases from seed ${from}: ${violationCounts.size} invariants violated`);
+  printLines(...[...violationCounts].map(([says, times]) => `  ${says}: violated in ${times} releases`));
   return violationCounts.size === 0 ? 0 : 1;
 };
 
@@ -111,7 +111,7 @@ const verifyDefectsAreDetected = async ({ from, count, only, workers }: ExploreO
   const seeds = listSeeds(from, count ?? 200);
   const selectedDefects = DEFECTS.filter(({ name }) => name.includes(only));
   const missed: string[] = [];
-  printLines('| planted | in | found after | because |', '| :- | :- | -: | :- |');
+  printLines('| defect | file | releases until found | violated invariant |', '| :- | :- | -: | :- |');
   await runOnWorkers(workers, selectedDefects, async (worker, defect) => {
     const detection = await searchSeedsForDefect(worker, defect, seeds);
     if (detection === null) missed.push(defect.name);

@@ -36,13 +36,13 @@ export const injectServerFault = async (
 ): Promise<void> => {
   if (side === 'github') {
     const answer = GITHUB_FAULTS[fault];
-    if (answer === undefined) throw new Error(`there is no trouble ${fault} with GitHub`);
+    if (answer === undefined) throw new Error(`unknown GitHub fault: ${fault}`);
     const gitHubFault: GitHubFault = { answer };
     github.faults.push(gitHubFault);
     return runAfterDelay(forMs, () => void github.faults.splice(github.faults.indexOf(gitHubFault), 1));
   }
   const namedFault = FAULTS_BY_SERVER[side].find(({ name }) => name === fault);
-  if (namedFault === undefined) throw new Error(`there is no trouble ${fault} with ${side}`);
+  if (namedFault === undefined) throw new Error(`unknown ${side} fault: ${fault}`);
   const startedAt = Date.now();
   const { rules, down, up } = proxies[side];
   const faultRule = namedFault.make(() => startedAt);

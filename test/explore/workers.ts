@@ -18,7 +18,7 @@ export interface ExploreWorker {
 
 const waitForWorkerMessage = (child: ChildProcess): Promise<unknown> =>
   new Promise((resolve, reject) => {
-    const onExit = (code: number | null): void => reject(new Error(`a worker ended with ${code}`));
+    const onExit = (code: number | null): void => reject(new Error(`a worker exited with ${code}`));
     child.once('exit', onExit);
     child.once('message', (message) => {
       child.off('exit', onExit);

@@ -46,7 +46,7 @@ const badVersionIsNeverPromoted: Invariant = {
 const MAX_ROLLBACK_DELAY_MS = 7_000;
 
 const badVersionLosesTrafficQuickly: Invariant = {
-  says: 'a version that fails half of its requests loses its traffic within seconds',
+  says: 'a version that fails half of its requests is rolled back within seconds',
   brokenBy: (trace) => {
     const { schedule, users } = trace;
     const hasOnlyCommands = listDisturbances(schedule).every(({ kind }) => kind === 'command');
@@ -58,16 +58,18 @@ const badVersionLosesTrafficQuickly: Invariant = {
     const allowedMs = MAX_ROLLBACK_DELAY_MS * (minWeight < 20 ? 2 : 1);
     return lastFailureAt - firstFailureAt <= allowedMs
       ? null
-      : `users met its failures for ${formatElapsedSeconds(lastFailureAt - firstFailureAt)}`;
+      : `users got its errors for ${formatElapsedSeconds(lastFailureAt - firstFailureAt)}`;
   },
 };
 
 const goodVersionIsPromoted: Invariant = {
-  says: 'a good version without any trouble is promoted',
+  says: 'a good version is promoted if nothing disturbs the release',
   brokenBy: ({ schedule, runs }) => {
     if (hasBadVersion(schedule) || !isEveryGateResumed(schedule) || listDisturbances(schedule).length > 0) return null;
     const outcomes = runs.map((run) => `${getRunStatusOutput(run)} (${run.outputs['reason-code']})`);
-    return runs.some((run) => getRunStatusOutput(run) === 'promoted') ? null : `it ended as ${outcomes.join(', ')}`;
+    return runs.some((run) => getRunStatusOutput(run) === 'promoted')
+      ? null
+      : `the runs ended as ${outcomes.join(', ')}`;
   },
 };
 
@@ -76,7 +78,7 @@ const FATAL_FAULTS: readonly string[] = ['422', '401'];
 const MAX_SHORT_FAULT_MS = 5_000;
 
 const goodVersionSurvivesShortFaults: Invariant = {
-  says: 'a good version is promoted through short trouble with servers, and any with GitHub',
+  says: 'a good version is promoted despite a short API server or metrics fault, or any GitHub fault',
   brokenBy: ({ schedule, runs }) => {
     const acts = listDisturbances(schedule);
     const isShort = acts.every(
@@ -87,12 +89,12 @@ const goodVersionSurvivesShortFaults: Invariant = {
     if (hasBadVersion(schedule) || !isEveryGateResumed(schedule) || acts.length !== 1 || !isShort) return null;
     const [run] = runs;
     const isDone = runs.some((candidate) => getRunStatusOutput(candidate) === 'promoted');
-    return isDone || run === undefined ? null : `it ended as ${getRunStatusOutput(run)}: ${run.outputs['reason']}`;
+    return isDone || run === undefined ? null : `the run ended as ${getRunStatusOutput(run)}: ${run.outputs['reason']}`;
   },
 };
 
 const goodVersionIsNotBlamed: Invariant = {
-  says: 'a version that fails no more than stable is not blamed for its failures',
+  says: "a version whose error rate is no higher than stable's never fails canary analysis",
   brokenBy: ({ schedule, runs, users }) => {
     if (hasBadVersion(schedule)) return null;
     return findFirstViolation(runs, (run) => {
@@ -115,7 +117,7 @@ const goodVersionIsNotBlamed: Invariant = {
 const NO_DATA_FAULTS: readonly string[] = ['down', 'stall', '401', '429', 'broken JSON', 'NaN', 'missing arm'];
 
 const noWeightIncreaseWithoutMetrics: Invariant = {
-  says: 'no weight grows while nothing can be judged',
+  says: 'the weight never increases while metrics are unavailable',
   brokenBy: (trace) => {
     const { schedule } = trace;
     const usesMetricsProvider = schedule.shape.metrics === 'counted' || schedule.shape.metrics === 'query';
@@ -137,7 +139,7 @@ const noWeightIncreaseWithoutMetrics: Invariant = {
       const coveringOutage = outages.find((outage) => outage.at <= since && outage.at + outage.act.forMs >= at);
       return coveringOutage === undefined
         ? null
-        : `from ${from * 100} % to ${to * 100} % while the store was ${coveringOutage.act.fault}`;
+        : `the weight rose from ${from * 100}% to ${to * 100}% during the metrics fault "${coveringOutage.act.fault}"`;
     });
   },
 };

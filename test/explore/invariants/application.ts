@@ -43,19 +43,19 @@ const migrationPrecedesCanary: Invariant = {
       const job = getObjectAtTime(trace, 'Job', 'migrate', at);
       const isDone =
         getSnapshotImage(job) === getSnapshotImage(object) && JSON.stringify(job?.status).includes('"Complete"');
-      return isDone ? null : `the canary of ${getSnapshotImage(object)} came first`;
+      return isDone ? null : `the canary for ${getSnapshotImage(object)} was created before its migration completed`;
     }),
 };
 
 const migrationRunsOnce: Invariant = {
-  says: 'one release runs its migration once',
+  says: 'a release runs its migration at most once',
   brokenBy: (trace) => {
     if (listFiredEvents(trace, 'run').length > 0) return null;
     const jobs = listObjectSnapshots(trace, 'Job', 'migrate').filter(
       ({ object }) => getSnapshotImage(object) === trace.runs[0]?.image,
     );
     const runCount = new Set(jobs.map(({ object }) => object?.metadata.uid)).size;
-    return runCount <= 1 ? null : `it ran ${runCount} times`;
+    return runCount <= 1 ? null : `the migration ran ${runCount} times`;
   },
 };
 
@@ -73,13 +73,13 @@ const applicationIsAllOrNothing: Invariant = {
           : []),
       ];
       const isRight = versions.every((version) => (version === getImageTag(run.image)) === (status === 'promoted'));
-      return isRight ? null : `${run.name} is ${status}, and they have ${versions.join(' and ')}`;
+      return isRight ? null : `${run.name} ended as ${status}, but the worker or config has ${versions.join(' and ')}`;
     });
   },
 };
 
 const dataIsNeverDeleted: Invariant = {
-  says: 'no volume claim and no Secret of the application is deleted',
+  says: "the application's PersistentVolumeClaims and Secrets are never deleted",
   brokenBy: ({ versions }) =>
     findFirstViolation(versions, ({ kind, name, object, byHand }) => {
       const isData = kind === 'PersistentVolumeClaim' || (kind === 'Secret' && !name.includes('-canary-'));
@@ -88,24 +88,26 @@ const dataIsNeverDeleted: Invariant = {
 };
 
 const runningMigrationIsKept: Invariant = {
-  says: 'a migration is not deleted while it runs',
+  says: 'a running migration Job is never deleted',
   brokenBy: (trace) => {
     const jobs = listObjectSnapshots(trace, 'Job', 'migrate');
     const deleted = jobs.filter((_, index) => jobs[index + 1]?.object === null);
     return findFirstViolation(deleted, ({ object }) =>
-      /"(?:Complete|Failed)"/.test(JSON.stringify(object?.status)) ? null : `that of ${getSnapshotImage(object)} was`,
+      /"(?:Complete|Failed)"/.test(JSON.stringify(object?.status))
+        ? null
+        : `the migration Job for ${getSnapshotImage(object)} was deleted`,
     );
   },
 };
 
 const noHelmRevisionStaysPending: Invariant = {
-  says: 'in the end no Helm revision is pending',
+  says: 'no Helm revision is left pending',
   brokenBy: ({ versions }) => {
     const records = new Map(
       versions.filter(({ name }) => name.startsWith(HELM_SECRET_PREFIX)).map(({ name, object }) => [name, object]),
     );
     return findFirstViolation([...records], ([name, record]) =>
-      record?.metadata.labels?.['status']?.startsWith('pending') ? `${name} is` : null,
+      record?.metadata.labels?.['status']?.startsWith('pending') ? `${name} is still pending` : null,
     );
   },
 };

@@ -21,7 +21,7 @@ const getCommandAnnotation = ({ object }: ObjectSnapshot): string | undefined =>
   object?.metadata.annotations?.[COMMAND_ANNOTATION];
 
 const commandIsHandledPromptly: Invariant = {
-  says: 'a command is taken up within seconds while a run drives the rollout',
+  says: 'an active run handles a command within seconds',
   brokenBy: (trace) => {
     const { schedule, runs } = trace;
     const [run] = runs;
@@ -34,7 +34,7 @@ const commandIsHandledPromptly: Invariant = {
       const until = Math.min(clearedAt ?? Number.POSITIVE_INFINITY, run.interrupted?.at ?? run.endedAt);
       return until - version.at <= MAX_COMMAND_DELAY_MS
         ? null
-        : `${word} was not for ${formatElapsedSeconds(until - version.at)}`;
+        : `the ${word} command was not handled for ${formatElapsedSeconds(until - version.at)}`;
     });
   },
 };
@@ -66,12 +66,12 @@ const abortEndsRollout: Invariant = {
     if (at === null || run === undefined || run.endedAt < at) return null;
     return ['aborted', 'rolled-back'].includes(getRunStatusOutput(run))
       ? null
-      : `it ended as ${getRunStatusOutput(run)}`;
+      : `the run ended as ${getRunStatusOutput(run)}`;
   },
 };
 
 const pauseKeepsWeight: Invariant = {
-  says: 'pause keeps the weight where it is',
+  says: 'pause stops the weight from increasing',
   brokenBy: (trace) => {
     const at = findSoleCommandTime(trace, 'pause');
     if (at === null) return null;
@@ -81,12 +81,12 @@ const pauseKeepsWeight: Invariant = {
     );
     return raised === undefined
       ? null
-      : `it rose to ${raised.to * 100} % ${formatElapsedSeconds(raised.at - at)} later`;
+      : `the weight rose to ${raised.to * 100}%, ${formatElapsedSeconds(raised.at - at)} after the command`;
   },
 };
 
 const promoteSkipsSteps: Invariant = {
-  says: 'promote skips the steps that are left, and a good version is promoted',
+  says: 'promote skips the remaining steps, and a good version is promoted',
   brokenBy: (trace) => {
     const at = findSoleCommandTime(trace, 'promote');
     if (at === null || trace.schedule.app !== 'good') return null;

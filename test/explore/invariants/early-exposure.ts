@@ -45,16 +45,17 @@ const matchesAllUsers = (route: KubeObject): boolean =>
   );
 
 const previewMatchesOnlyChosenUsers: Invariant = {
-  says: 'the route for chosen users takes nobody else at any time',
+  says: 'the preview route never matches users without the preview header',
   brokenBy: (trace) =>
     findFirstViolation(
       GATEWAY_ROUTE_KINDS.flatMap((kind) => listObjectSnapshots(trace, kind, PREVIEW_NAME)),
-      ({ object }) => (object !== null && matchesAllUsers(object) ? `it was ${JSON.stringify(object['spec'])}` : null),
+      ({ object }) =>
+        object !== null && matchesAllUsers(object) ? `the route's spec was ${JSON.stringify(object['spec'])}` : null,
     ),
 };
 
 const previewHasReadyPods: Invariant = {
-  says: 'chosen users are led only where a pod is ready',
+  says: 'the preview route only points to Services that have a ready pod',
   brokenBy: (trace) => {
     if (schedulesAnyChange(trace.schedule, 'canary deleted', 'canary pod dies', 'canary evicted')) return null;
     const instants = trace.versions.filter(({ name }) => name === PREVIEW_NAME || name === SHOP_CANARY_NAME);
@@ -62,27 +63,31 @@ const previewHasReadyPods: Invariant = {
       findFirstViolation(listPreviewBackends(trace, at), (name) => {
         const { readyReplicas = 0 } = getDeploymentCounts(getObjectAtTime(trace, 'Deployment', name, at));
         const isServing = readyReplicas > 0 && getObjectAtTime(trace, 'Service', name, at) !== null;
-        return isServing ? null : `to ${name} without one, after ${formatElapsedSeconds(at - trace.startedAt)}`;
+        return isServing
+          ? null
+          : `the route pointed to ${name}, which had no ready pod, ${formatElapsedSeconds(at - trace.startedAt)} after the start`;
       }),
     );
   },
 };
 
 const cancelClosesPreview: Invariant = {
-  says: 'a run that is cancelled takes chosen users and copies off the new version at once',
+  says: 'a cancelled run stops preview and mirrored traffic to the new version immediately',
   brokenBy: (trace) => {
     const { schedule, runs } = trace;
     const cancel = runs[0]?.interrupted?.how === 'cancel' ? runs[0].interrupted : null;
     if (cancel === null || !hasSingleInterruption(schedule) || schedule.shape.onCancel === 'keep') return null;
     const at = cancel.at + MAX_CANCEL_DELAY_MS;
     if (at >= getStableUpdateTime(trace)) return null;
-    const stillOpen = [...listPreviewBackends(trace, at), ...(isMirroringActive(trace, at) ? ['copies'] : [])];
-    return stillOpen.length === 0 ? null : `${MAX_CANCEL_DELAY_MS} ms later there were still ${stillOpen.join(', ')}`;
+    const stillOpen = [...listPreviewBackends(trace, at), ...(isMirroringActive(trace, at) ? ['mirroring'] : [])];
+    return stillOpen.length === 0
+      ? null
+      : `still active ${MAX_CANCEL_DELAY_MS} ms after the cancel: ${stillOpen.join(', ')}`;
   },
 };
 
 const rollbackClosesPreviewFirst: Invariant = {
-  says: 'a rollback takes chosen users and copies off the new version before it drains',
+  says: 'a rollback stops preview and mirrored traffic before it drains the canary',
   brokenBy: (trace) => {
     if (!isClusterReachable(trace.schedule)) return null;
     return findFirstViolation(listObjectSnapshots(trace, 'ConfigMap', 'canary-rollout-checkout'), (version) => {
@@ -90,9 +95,9 @@ const rollbackClosesPreviewFirst: Invariant = {
       if (saved?.phase !== 'rolling-back' || saved.stage.name !== 'drain') return null;
       const stillOpen = [
         ...listPreviewBackends(trace, version.at),
-        ...(isMirroringActive(trace, version.at) ? ['copies'] : []),
+        ...(isMirroringActive(trace, version.at) ? ['mirroring'] : []),
       ];
-      return stillOpen.length === 0 ? null : `there were still ${stillOpen.join(', ')}`;
+      return stillOpen.length === 0 ? null : `still active during the drain: ${stillOpen.join(', ')}`;
     });
   },
 };

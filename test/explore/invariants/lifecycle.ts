@@ -23,7 +23,7 @@ const countReadyPods = (trace: ScheduleTrace, name: string, at: number): number 
 const FAILOVER_MS = 8_000;
 
 const emptyCanaryFailsOver: Invariant = {
-  says: 'users do not stay on a canary without pods while stable has some',
+  says: 'traffic fails over to stable if the canary has no ready pods and stable has some',
   brokenBy: (trace) => {
     const [run] = trace.runs;
     if (run === undefined || !isClusterReachable(trace.schedule)) return null;
@@ -34,14 +34,14 @@ const emptyCanaryFailsOver: Invariant = {
         countReadyPods(trace, SHOP_CANARY_NAME, deadline) === 0 && countReadyPods(trace, 'checkout', deadline) > 0;
       const share = getCanaryShareAtTime(trace, deadline);
       return isStranded && share > 0
-        ? `it still had ${share * 100} % ${formatElapsedSeconds(FAILOVER_MS)} later`
+        ? `the canary still had weight ${share * 100}%, ${formatElapsedSeconds(FAILOVER_MS)} after the eviction`
         : null;
     });
   },
 };
 
 const movedTagIsNotPromoted: Invariant = {
-  says: 'a tag that was pushed again during the steps is not promoted',
+  says: 'a release is not promoted if its image tag was pushed again during the steps',
   brokenBy: (trace) => {
     const [run] = trace.runs;
     const moved = listFiredEvents(trace, 'change').find(({ act }) => act.what === 'tag moved');
@@ -49,7 +49,7 @@ const movedTagIsNotPromoted: Invariant = {
     const isDuringSteps =
       countReadyPods(trace, SHOP_CANARY_NAME, moved.at) > 0 &&
       getSnapshotImage(getObjectAtTime(trace, 'Deployment', 'checkout', moved.at)) !== run.image;
-    return isDuringSteps ? `${run.name} promoted it` : null;
+    return isDuringSteps ? `${run.name} promoted the release` : null;
   },
 };
 
@@ -73,7 +73,7 @@ const isOvertakenByNewerRun = (trace: ScheduleTrace, { startedAt, endedAt }: Run
 };
 
 const olderRunDoesNotInterfere: Invariant = {
-  says: 'a job of an older run neither replaces nor steers the release of a newer one',
+  says: "a job from an older workflow run never replaces or sends commands to a newer run's release",
   brokenBy: (trace) => {
     const older = trace.runs.filter(({ isOlder }) => isOlder);
     return findFirstViolation(older, (run) =>
@@ -83,7 +83,7 @@ const olderRunDoesNotInterfere: Invariant = {
 };
 
 const rerunStopsAtGate: Invariant = {
-  says: 'a re-run does not pass the gate at which its first attempt ended',
+  says: 'a re-run stops at the same `until` gate as its first attempt',
   brokenBy: (trace) => {
     const { schedule, runs } = trace;
     if (schedule.shape.until === null || listFiredEvents(trace, 'command').length > 0) return null;

@@ -3,14 +3,14 @@ import { listWeightChanges } from '../trace-queries.ts';
 import type { Invariant } from './invariant.ts';
 
 const loadCatchesBadVersionFirst: Invariant = {
-  says: 'with `load`, a version that fails half of its requests never gets a user',
+  says: 'with `load`, a version that fails half of its requests never gets user traffic',
   brokenBy: (trace) => {
     const { app, shape } = trace.schedule;
     if (!shape.hasLoad || shape.route === 'replicas' || app !== 'fails half') return null;
     // A manually edited weight sends users to the canary regardless of the load test.
     if (listWeightChanges(trace).some(({ byHand }) => byHand)) return null;
     const affectedRequests = trace.users.filter(({ version }) => version?.includes('bad')).length;
-    return affectedRequests === 0 ? null : `${affectedRequests} user requests reached it`;
+    return affectedRequests === 0 ? null : `${affectedRequests} user requests reached the bad version`;
   },
 };
 

@@ -25,7 +25,7 @@ const listAllRuns = ({ runs, rescues }: ScheduleTrace): readonly RunRecord[] => 
 const MAX_RUN_DURATION_MS = 240_000;
 
 const runsEndInTime: Invariant = {
-  says: 'every run ends by itself, in time',
+  says: 'every run finishes within the time limit',
   brokenBy: (trace) => {
     const faultMs = listScheduledActions(trace.schedule, 'trouble').reduce((sum, { forMs }) => sum + forMs, 0);
     return findFirstViolation(listAllRuns(trace), ({ name, isTooLong, startedAt, endedAt }) => {
@@ -47,7 +47,7 @@ const noInternalErrors: Invariant = {
 };
 
 const noRequestIsLost: Invariant = {
-  says: 'no request of a user is lost on its way',
+  says: 'no user request is lost before it reaches a pod',
   brokenBy: ({ schedule, users }) => {
     // A request that is in flight when a pod dies is lost, rollout or not.
     if (schedulesAnyChange(schedule, 'canary deleted', 'canary pod dies', 'canary evicted')) return null;
@@ -55,14 +55,14 @@ const noRequestIsLost: Invariant = {
     const [firstLost] = lost;
     return firstLost === undefined
       ? null
-      : `${lost.length} of ${users.length}, the first for ${firstLost.service}: ${firstLost.lost}`;
+      : `${lost.length} of ${users.length} requests were lost, the first to ${firstLost.service}: ${firstLost.lost}`;
   },
 };
 
 const FINAL_STATUSES: readonly string[] = ['promoted', 'rolled-back', 'aborted', 'unchanged', 'rejected'];
 
 const finishedRolloutLeavesNothing: Invariant = {
-  says: 'a rollout that says it is over has left nothing behind',
+  says: 'a rollout that reports a final status leaves no objects behind',
   brokenBy: ({ runs, open, schedule }) => {
     // The next release has to delete a canary that is kept.
     if (schedule.shape.holdsFailed && runs.some((run) => getRunStatusOutput(run) === 'rolled-back')) return null;
@@ -73,7 +73,7 @@ const finishedRolloutLeavesNothing: Invariant = {
 };
 
 const nextReleaseRecovers: Invariant = {
-  says: 'the next release always comes to a healthy end and leaves nothing behind',
+  says: 'the next release always recovers the cluster and leaves no objects behind',
   brokenBy: (trace) => {
     const { rescues, remains, versions, happened } = trace;
     if (remains.length > 0) return `left behind: ${remains.join(', ')}`;
@@ -98,21 +98,21 @@ const findOutputMismatch = (trace: ScheduleTrace, run: RunRecord): string | null
   const reportedWeight = parsePercentAsShare(outputs['final-weight']);
   switch (getRunStatusOutput(run)) {
     case 'promoted':
-      if (image !== '' && stable !== image) return `promoted, and stable runs ${stable}`;
+      if (image !== '' && stable !== image) return `promoted, but stable runs ${stable}`;
       return weight === 0 && reportedWeight === 1
         ? null
-        : `promoted, final weight ${reportedWeight * 100}, and the route has ${weight * 100} %`;
+        : `promoted with final-weight ${reportedWeight * 100}, but the route's canary weight is ${weight * 100}%`;
     case 'rolled-back':
     case 'aborted':
-      if (image !== '' && stable === image) return `${getRunStatusOutput(run)}, and stable runs ${stable}`;
+      if (image !== '' && stable === image) return `${getRunStatusOutput(run)}, but stable runs ${stable}`;
       return weight === 0 && reportedWeight === 0
         ? null
-        : `${getRunStatusOutput(run)}, final weight ${reportedWeight * 100}, and the route has ${weight * 100} %`;
+        : `${getRunStatusOutput(run)} with final-weight ${reportedWeight * 100}, but the route's canary weight is ${weight * 100}%`;
     case 'rejected': {
       const write = trace.writes.find(
         (call) => call.user === run.name && targetsManagedObject(call) && call.code < 300,
       );
-      return write === undefined ? null : `rejected, and it had written ${write.resource} ${write.name}`;
+      return write === undefined ? null : `rejected, but it had written ${write.resource} ${write.name}`;
     }
     default:
       return null;
@@ -120,12 +120,12 @@ const findOutputMismatch = (trace: ScheduleTrace, run: RunRecord): string | null
 };
 
 const outputsMatchCluster: Invariant = {
-  says: 'the outputs say the same as the cluster',
+  says: "the action's outputs match the cluster's state",
   brokenBy: (trace) => {
     if (listFiredEvents(trace, 'run').length > 0 || schedulesAnyChange(trace.schedule, 'weights edited')) return null;
     return findFirstViolation(listAllRuns(trace), (run) => {
       const mismatch = findOutputMismatch(trace, run);
-      return mismatch === null ? null : `${run.name} says ${mismatch}`;
+      return mismatch === null ? null : `${run.name} reported ${mismatch}`;
     });
   },
 };
@@ -141,12 +141,12 @@ const EXIT_CODE_BY_STATUS: Readonly<Record<string, number>> = {
 };
 
 const exitCodeMatchesStatus: Invariant = {
-  says: 'the step fails exactly when the release does',
+  says: "the step's exit code matches the release's status",
   brokenBy: (trace) =>
     findFirstViolation(listAllRuns(trace), (run) => {
       const expected = EXIT_CODE_BY_STATUS[getRunStatusOutput(run)];
       if (expected === undefined || run.interrupted !== null || run.code === expected) return null;
-      return `${run.name} ended as ${getRunStatusOutput(run)} with exit ${run.code}`;
+      return `${run.name} ended as ${getRunStatusOutput(run)} with exit code ${run.code}`;
     }),
 };
 
@@ -163,7 +163,7 @@ export const hasSingleInterruption = (schedule: Schedule): boolean => {
 };
 
 const cancelReturnsTraffic: Invariant = {
-  says: 'a run that is cancelled returns all traffic at once',
+  says: 'a cancelled run returns all traffic to stable immediately',
   brokenBy: (trace) => {
     const { schedule, runs } = trace;
     const at = runs[0]?.interrupted?.how === 'cancel' ? runs[0].interrupted.at : null;
@@ -172,12 +172,12 @@ const cancelReturnsTraffic: Invariant = {
     const remainingShare = getCanaryShareAtTime(trace, at + MAX_CANCEL_DELAY_MS);
     return remainingShare === 0
       ? null
-      : `the canary still had ${remainingShare * 100} % ${MAX_CANCEL_DELAY_MS} ms later`;
+      : `the canary still had weight ${remainingShare * 100}%, ${MAX_CANCEL_DELAY_MS} ms after the cancel`;
   },
 };
 
 const postStepCleansUp: Invariant = {
-  says: 'where the machine lives on, the post step ends what the main step began',
+  says: 'if the runner survives a cancel or kill, the post step cleans up the rollout',
   brokenBy: (trace) => {
     const { schedule, open, runs } = trace;
     const [run] = runs;
@@ -206,7 +206,7 @@ const canDetectWorkloadChange = (trace: ScheduleTrace, at: number): boolean =>
   listWeightChanges(trace).every((change) => change.byHand || change.at <= at || change.at > at + MAX_DETECTION_MS);
 
 const externalChangeEndsRollout: Invariant = {
-  says: 'what others change under a rollout ends it, and is not written over',
+  says: 'an external change to the route or a Deployment ends the rollout, and is not overwritten',
   brokenBy: (trace) => {
     const { schedule, runs } = trace;
     const [run] = runs;
@@ -227,7 +227,7 @@ const externalChangeEndsRollout: Invariant = {
       const isDetectable = ROUTE_CHANGES.includes(what)
         ? canDetectRouteChange(trace, at)
         : WORKLOAD_CHANGES.includes(what) && canDetectWorkloadChange(trace, at);
-      return isDetectable && isUpdated ? `${what}, and it was promoted` : null;
+      return isDetectable && isUpdated ? `stable was updated despite the change "${what}"` : null;
     });
   },
 };

@@ -4,7 +4,7 @@ import { getRunStatusOutput } from '../trace-queries.ts';
 import { findFirstViolation, type Invariant } from './invariant.ts';
 
 const noSecretIsShown: Invariant = {
-  says: 'no secret is ever shown',
+  says: 'no secret appears in logs, outputs, comments, commit statuses or cluster objects',
   brokenBy: ({ runs, rescues, comments, statuses, versions, secrets }) => {
     const texts = [
       ...[...runs, ...rescues].map(({ name, everything }) => [name, everything] as const),
@@ -23,7 +23,7 @@ const noSecretIsShown: Invariant = {
 };
 
 const secretsAreMasked: Invariant = {
-  says: 'every secret is masked for whatever else prints it',
+  says: 'every run registers its secrets with ::add-mask::',
   brokenBy: ({ runs, schedule, secrets }) => {
     const [password = ''] = secrets;
     if (schedule.shape.metrics === 'scrape') return null;
@@ -34,7 +34,7 @@ const secretsAreMasked: Invariant = {
 };
 
 const gitHubCallsMatchContract: Invariant = {
-  says: 'GitHub is asked as it describes itself',
+  says: "every GitHub request matches GitHub's OpenAPI description",
   brokenBy: ({ violations }) => violations[0] ?? null,
 };
 
@@ -59,18 +59,18 @@ const findSoleReportingRun = ({ schedule, runs, rescues }: ScheduleTrace): RunRe
 };
 
 const reportsAgree: Invariant = {
-  says: 'the log’s last line, the commit status and the comment say the same',
+  says: "the log's last line, the commit status and the pull request comment agree",
   brokenBy: (trace) => {
     const run = findSoleReportingRun(trace);
     if (run === null) return null;
     const status = trace.statuses.at(-1);
     const comment = stripMarkdown(trace.comments.find(({ body }) => body.startsWith('<!--'))?.body ?? '');
     if (status?.state !== COMMIT_STATE_BY_STATUS[getRunStatusOutput(run)])
-      return `${getRunStatusOutput(run)}, and the commit is ${status?.state}`;
+      return `the run ended as ${getRunStatusOutput(run)}, but the commit status is ${status?.state}`;
     const lastLine = stripMarkdown(run.lastLine.replace(/…$/, ''));
     if (status?.description !== run.lastLine.replace(/^\S+ /, ''))
-      return `"${status?.description}" is not "${run.lastLine}"`;
-    return comment.includes(lastLine) ? null : `the comment does not say "${run.lastLine}"`;
+      return `the commit status "${status?.description}" differs from the last log line "${run.lastLine}"`;
+    return comment.includes(lastLine) ? null : `the comment does not contain "${run.lastLine}"`;
   },
 };
 

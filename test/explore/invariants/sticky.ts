@@ -44,13 +44,13 @@ const stickyClientDoesNotFlap: Invariant = {
         (request, index) =>
           isCanaryRequest(request) && !isCanaryRequest(clientRequests[index - 1] ?? { ...request, service: '' }),
       );
-      return visits.length > 1 ? `client ${client} came to the canary ${visits.length} times` : null;
+      return visits.length > 1 ? `client ${client} moved to the canary ${visits.length} times` : null;
     });
   },
 };
 
 const rollbackUnpinsClientsFirst: Invariant = {
-  says: 'a rollback releases all sticky clients before it drains',
+  says: 'a rollback moves all sticky clients to stable before it drains the canary',
   brokenBy: (trace) => {
     if (!trace.schedule.shape.sticky || !isClusterReachable(trace.schedule)) return null;
     const until = getFirstRolloutEnd(trace);
@@ -61,7 +61,9 @@ const rollbackUnpinsClientsFirst: Invariant = {
     const lateRequests = trace.users.filter(
       (request) => request.at > drain.at + DATA_PLANE_DELAY_MS && request.at < until && isCanaryRequest(request),
     );
-    return lateRequests.length === 0 ? null : `${lateRequests.length} requests went to the canary afterwards`;
+    return lateRequests.length === 0
+      ? null
+      : `${lateRequests.length} requests reached the canary after the drain began`;
   },
 };
 

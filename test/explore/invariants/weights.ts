@@ -23,7 +23,7 @@ import { findFirstViolation, type Invariant } from './invariant.ts';
 
 const formatSharePercent = (share: number): string => `${Math.round(share * 1000) / 10} %`;
 const formatWeightChange = ({ from, to }: WeightChange): string =>
-  `from ${formatSharePercent(from)} to ${formatSharePercent(to)}`;
+  `the weight went from ${formatSharePercent(from)} to ${formatSharePercent(to)}`;
 
 /** Lists the weight increases that runs made before stable's update, including those of recovery releases. */
 const listWeightIncreases = (trace: ScheduleTrace): readonly WeightChange[] =>
@@ -43,15 +43,17 @@ const isRouteConfirmed = (route: KubeObject): boolean => {
 };
 
 const weightIsConfirmedFirst: Invariant = {
-  says: 'no weight grows before the router has confirmed the last one',
+  says: 'the weight never increases before the router has confirmed the previous one',
   brokenBy: (trace) =>
     findFirstViolation(listWeightIncreases(trace), (increase) =>
-      increase.afterHand || isRouteConfirmed(increase.before) ? null : `${formatWeightChange(increase)}, unconfirmed`,
+      increase.afterHand || isRouteConfirmed(increase.before)
+        ? null
+        : `${formatWeightChange(increase)} before the previous one was confirmed`,
     ),
 };
 
 const weightIsHeldForInterval: Invariant = {
-  says: 'no weight grows before the last one was held for its interval',
+  says: 'the weight never increases before the previous one was held for its interval',
   brokenBy: (trace) => {
     if (listFiredEvents(trace, 'command').some(({ act }) => act.word === 'promote')) return null;
     const { intervalMs } = trace.schedule.shape;
@@ -67,18 +69,18 @@ const weightIsHeldForInterval: Invariant = {
 };
 
 const weightIsSavedFirst: Invariant = {
-  says: 'a weight is in the saved state before it is in the route',
+  says: 'a weight is saved in the rollout state before it is written to the route',
   brokenBy: (trace) =>
     findFirstViolation(listWeightIncreases(trace), (increase) => {
       const saved = (getSavedStateAtTime(trace, increase.at)?.traffic.wanted.canary ?? 0) / 10_000;
       return saved + 0.001 >= increase.to
         ? null
-        : `${formatWeightChange(increase)}, and the state knew of ${formatSharePercent(saved)}`;
+        : `${formatWeightChange(increase)}, but the saved state had ${formatSharePercent(saved)}`;
     }),
 };
 
 const podsAreReadyFirst: Invariant = {
-  says: 'the canary has the pods for a weight before it gets it',
+  says: 'the canary has enough ready pods before its weight increases',
   brokenBy: (trace) => {
     if (
       schedulesAnyChange(
@@ -106,7 +108,7 @@ const podsAreReadyFirst: Invariant = {
 const ROLLBACK_KEY_PREFIX = 'canary-rollout.github.io/way-back-';
 
 const rollbackIsClosedBeforeUpdate: Invariant = {
-  says: 'every way back is closed before stable is updated',
+  says: 'every rollback fencing token is removed before stable is updated',
   brokenBy: (trace) => {
     const at = getStableUpdateTime(trace);
     if (!Number.isFinite(at)) return null;
@@ -119,13 +121,13 @@ const rollbackIsClosedBeforeUpdate: Invariant = {
     return findFirstViolation(fencedObjects, ([kind = '', name = '']) => {
       const { labels, annotations } = getObjectAtTime(trace, kind, name, at)?.metadata ?? {};
       const isOpen = Object.keys({ ...labels, ...annotations }).some((key) => key.startsWith(ROLLBACK_KEY_PREFIX));
-      return isOpen ? `it was open on ${kind} ${name}` : null;
+      return isOpen ? `${kind} ${name} still had its token` : null;
     });
   },
 };
 
 const stableIsReadyBeforeTraffic: Invariant = {
-  says: 'after the point of no return stable gets traffic only when it is ready with the new version',
+  says: 'after the point of no return, stable gets traffic only when it is ready with the new version',
   brokenBy: (trace) => {
     const { schedule, rescues } = trace;
     if (
@@ -188,7 +190,7 @@ const serialiseUnmanagedServiceFields = ({ schedule }: ScheduleTrace, { spec }: 
     : JSON.stringify(spec);
 
 const unmanagedFieldsAreKept: Invariant = {
-  says: 'what is not the rollout’s stays as it is at any time',
+  says: 'fields that the rollout does not manage never change',
   brokenBy: (trace) => {
     const parts = [
       ...GATEWAY_ROUTE_KINDS.map((kind) => [kind, 'checkout', serialiseUnmanagedRouteFields] as const),
@@ -208,7 +210,7 @@ const unmanagedFieldsAreKept: Invariant = {
 };
 
 const routeIsRestored: Invariant = {
-  says: 'in the end the route is as it was',
+  says: 'the route is restored at the end',
   brokenBy: (trace) => {
     if (computeCanaryShare(listObjectSnapshots(trace, 'Service', 'checkout').at(-1)?.object ?? null) > 0)
       return 'the Service still selects the canary';
@@ -221,7 +223,7 @@ const routeIsRestored: Invariant = {
       if (firstSnapshot === undefined || lastSnapshot === undefined) return null;
       return serialiseFirstRule(firstSnapshot) === serialiseFirstRule(lastSnapshot)
         ? null
-        : `its first rule is ${serialiseFirstRule(lastSnapshot)}, not ${serialiseFirstRule(firstSnapshot)}`;
+        : `the route's first rule is ${serialiseFirstRule(lastSnapshot)}, not ${serialiseFirstRule(firstSnapshot)}`;
     });
   },
 };

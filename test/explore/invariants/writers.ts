@@ -18,13 +18,13 @@ const isSuccessfulCall = ({ code }: AuditEntry): boolean => code >= 200 && code 
 const listSuccessfulWrites = ({ writes }: ScheduleTrace): readonly AuditEntry[] => writes.filter(isSuccessfulCall);
 
 const runsNeverInterleaveWrites: Invariant = {
-  says: 'two runs never write in turn',
+  says: 'two runs never interleave their writes',
   brokenBy: (trace) => {
     const objectWrites = listSuccessfulWrites(trace).filter(targetsManagedObject);
     const turns = objectWrites.filter(({ user }, index) => user !== objectWrites[index - 1]?.user);
     return findFirstViolation(turns, (turn) => {
       const laterTurn = turns.find(({ user, at }) => user === turn.user && at > turn.at);
-      return laterTurn === undefined ? null : `${formatApiCall(laterTurn)}, after others had written`;
+      return laterTurn === undefined ? null : `${formatApiCall(laterTurn)}, after another run had written`;
     });
   },
 };
@@ -35,12 +35,12 @@ const isLockAcquisition = (call: AuditEntry): boolean =>
   (call.verb === 'create' || getPatchOperations(call).some(({ op, path }) => op !== 'test' && path === '/spec'));
 
 const onlyLockHolderWrites: Invariant = {
-  says: 'only the run that has the lock writes',
+  says: 'only the run that holds the lock writes',
   brokenBy: (trace) => {
     const writes = listSuccessfulWrites(trace);
     return findFirstViolation(writes.filter(targetsManagedObject), (call) => {
       const holder = writes.findLast((write) => isLockAcquisition(write) && write.at <= call.at)?.user;
-      return holder === call.user ? null : `${formatApiCall(call)}, while ${holder ?? 'nobody'} had the lock`;
+      return holder === call.user ? null : `${formatApiCall(call)}, while ${holder ?? 'nobody'} held the lock`;
     });
   },
 };
@@ -63,10 +63,10 @@ const isGuardedWrite = (call: AuditEntry): boolean => {
 };
 
 const everyWriteIsGuarded: Invariant = {
-  says: 'each write is guarded by the mark of its run',
+  says: 'every patch and delete is guarded by a fencing token, a resourceVersion or a uid',
   brokenBy: ({ writes }) =>
     findFirstViolation(writes.filter(targetsManagedObject), (call) =>
-      isGuardedWrite(call) ? null : `${formatApiCall(call)} tests no mark`,
+      isGuardedWrite(call) ? null : `${formatApiCall(call)} has no precondition`,
     ),
 };
 
@@ -78,7 +78,7 @@ const isLockRelease = (call: AuditEntry): boolean =>
   getPatchOperations(call).some(({ op, path }) => op === 'remove' && path === '/spec/holderIdentity');
 
 const liveLockIsNotStolen: Invariant = {
-  says: 'nobody takes the lock of a run that lives',
+  says: 'no run takes the lock from a run that is still alive',
   brokenBy: (trace) => {
     if (!isClusterReachable(trace.schedule)) return null;
     const leases = listSuccessfulWrites(trace).filter(({ resource }) => resource === 'leases');
@@ -87,7 +87,7 @@ const liveLockIsNotStolen: Invariant = {
       if (last === undefined || isLockRelease(last)) return null;
       const previousHolder = trace.runs.find(({ name }) => name === last.user && name !== acquisition.user);
       return previousHolder !== undefined && isRunAlive(previousHolder, acquisition.at)
-        ? `${acquisition.user} took it from ${previousHolder.name}`
+        ? `${acquisition.user} took the lock from ${previousHolder.name}`
         : null;
     });
   },
@@ -97,7 +97,7 @@ const liveLockIsNotStolen: Invariant = {
 const MAX_RENEWAL_GAP_MS = 15_000;
 
 const liveRunRenewsLock: Invariant = {
-  says: 'a run that lives renews its lock',
+  says: 'a run that is alive keeps renewing its Lease',
   brokenBy: (trace) => {
     if (!isClusterReachable(trace.schedule)) return null;
     const leases = listSuccessfulWrites(trace).filter(({ resource }) => resource === 'leases');
@@ -105,7 +105,7 @@ const liveRunRenewsLock: Invariant = {
       const last = leases.findLast(({ user, at }) => user === call.user && at <= call.at)?.at ?? call.at;
       return call.at - last <= MAX_RENEWAL_GAP_MS
         ? null
-        : `${formatApiCall(call)}, ${formatElapsedSeconds(call.at - last)} after its last sign`;
+        : `${formatApiCall(call)}, ${formatElapsedSeconds(call.at - last)} after its last Lease renewal`;
     });
   },
 };
