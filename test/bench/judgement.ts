@@ -35,9 +35,9 @@ const runNoiseSimulations = async (isShort: boolean, seed: string, only: string)
   const seconds = Math.round((performance.now() - startedAt) / 1_000);
   const { user, system } = process.cpuUsage();
   const cpuSeconds = Math.round((user + system) / 1e6);
-  const sampleSizeText = `${runs.good} good and ${runs.bad} bad releases a cell, ${runs.unasked} good ones in noise beyond the goals, a fifth where the past is short`;
+  const sampleSizeText = `${runs.good} good and ${runs.bad} bad releases per cell, ${runs.unasked} good releases for noise without a goal, and a fifth as many with short history`;
   process.stdout.write(
-    `## Judgement, simulated\n\n${isShort ? 'Short' : 'Full'} form: ${sampleSizeText}; seed \`${seed}\`; ${seconds} s, ${cpuSeconds} s of processor time.\n\n` +
+    `## Canary analysis, simulated\n\n${isShort ? 'Short' : 'Full'} form: ${sampleSizeText}; seed \`${seed}\`; ${seconds} s, ${cpuSeconds} s of CPU time.\n\n` +
       [formatGoalTable(goals), formatGoodReleaseTables(results), formatBadReleaseTables(results)].join('\n'),
   );
   const counts = VERDICTS.map((name) => `${goals.filter(({ verdict }) => verdict === name).length} ${name}`);

@@ -58,11 +58,11 @@ const runUncachedReleases = async (
   const getCachePath = ({ scenario, seed }: BenchReleaseTask): string =>
     join(cache, `${scenario.replace('/', '.')}.${seed}`);
   const queue = tasks.filter((task) => !existsSync(`${getCachePath(task)}.json`));
-  process.stderr.write(`${queue.length} releases to play; job summaries are kept in ${cache}\n`);
+  process.stderr.write(`${queue.length} releases to run; job summaries are kept in ${cache}\n`);
   const runWorker = (): Promise<void> =>
     new Promise((resolve, reject) => {
       const worker = fork(join(import.meta.dirname, 'releases/worker.ts'), [source]);
-      worker.on('exit', (code) => (code === 0 ? resolve() : reject(new Error(`a worker ended with ${code}`))));
+      worker.on('exit', (code) => (code === 0 ? resolve() : reject(new Error(`a worker exited with ${code}`))));
       worker.on('message', (outcome: BenchReleaseOutcome | null) => {
         if (outcome !== null) writeFileSync(`${getCachePath(outcome)}.md`, outcome.summary);
         if (outcome !== null)
@@ -125,6 +125,6 @@ for (const [name, outcomes] of versions) {
   const decidable = outcomes.filter((outcome) => getExpectedStatus(outcome) !== 'limit');
   const asExpected = decidable.filter((outcome) => outcome.status === getExpectedStatus(outcome));
   process.stdout.write(
-    `\n${name}: ${asExpected.length} of ${decidable.length} releases ended as expected, limits aside\n`,
+    `\n${name}: ${asExpected.length} of ${decidable.length} releases ended as expected, not counting known limits\n`,
   );
 }

@@ -186,7 +186,7 @@ const stopAllTraffic = async (lanes: readonly Lane[]): Promise<void> => {
   const maxDelayMs = Math.max(...reports.map(({ maxLateMs }) => maxLateMs));
   const p99 = Math.max(...reports.map(({ p99Ms }) => p99Ms));
   const notSent = reports.reduce((sum, report) => sum + report.notSent, 0);
-  console.log(`      the load: late by at most ${maxDelayMs} ms, p99 at most ${p99} ms, ${notSent} not sent`);
+  console.log(`      load generator: late by at most ${maxDelayMs} ms, p99 at most ${p99} ms, ${notSent} not sent`);
 };
 
 const runAllReleases = async (
@@ -218,7 +218,9 @@ const needsRivalControllers = ({ contenders }: BenchmarkOptions): boolean =>
 
 const runRivalsBenchmark = async (options: BenchmarkOptions): Promise<void> => {
   const { seed } = options;
-  console.log(`seed ${seed}, ${CONTENDER_RPS} requests/s to each app, both versions fail 0.5 % of them by themselves`);
+  console.log(
+    `seed ${seed}, ${CONTENDER_RPS} requests/s to each app, and a baseline error rate of 0.5% in both versions`,
+  );
   const stack = await startStack(seed, { definitions: needsRivalControllers(options) ? RIVAL_DEFINITIONS : [] });
   if (needsRivalControllers(options)) await startFlaggerAndArgoRollouts(stack);
   const github = await startE2eGitHubMock();
@@ -241,7 +243,7 @@ const runRivalsBenchmark = async (options: BenchmarkOptions): Promise<void> => {
     const results = await runAllReleases(context, options);
     console.log(`\n${formatContenderTable(results)}\n\n${formatContenderGoals(results).join('\n')}`);
     const ended = stack.processes.ended();
-    console.log(ended.length === 0 ? '' : `ended before their time: ${ended.join(', ')}`);
+    console.log(ended.length === 0 ? '' : `components that exited early: ${ended.join(', ')}`);
     await stack.stop({ keepLogs: ended.length > 0 });
   } catch (error) {
     await stack.stop({ keepLogs: true });

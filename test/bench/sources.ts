@@ -80,7 +80,7 @@ const providers = BENCH_PROVIDERS.filter(
   ({ name }) => nameFilters.length === 0 || nameFilters.some((part) => name.includes(part)),
 );
 if (providers.length === 0)
-  throw new Error(`no such source; there are ${BENCH_PROVIDERS.map(({ name }) => name).join(', ')}`);
+  throw new Error(`unknown metrics provider (known: ${BENCH_PROVIDERS.map(({ name }) => name).join(', ')})`);
 const files = runConformanceTests(providers);
 const virtual = await startVirtualTime(() => runAction(startActionProcess()));
 writeSync(
@@ -90,12 +90,12 @@ writeSync(
 const header = [
   'Source',
   'Conformance',
-  'Tried on',
+  'Tested on',
   'Age of trusted data',
   'Requests a minute',
-  'Harm at 5 %',
-  'at 50 %',
-  'A good release',
+  'Failed at 5% errors',
+  'Failed at 50%',
+  'Good release',
 ];
 printTableRow(header);
 printTableRow(header.map(() => '-'));

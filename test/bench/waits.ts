@@ -73,7 +73,7 @@ const printOverheadReport = async (
   );
   printLines(
     ...abnormalReleases.map(
-      ({ played: { run, lost } }) => `  one ended as ${run.outputs['reason']}, with ${lost} requests lost`,
+      ({ played: { run, lost } }) => `  one release ended as ${run.outputs['reason']}, with ${lost} requests lost`,
     ),
   );
   const medianRelease = sorted[Math.floor(sorted.length / 2)];

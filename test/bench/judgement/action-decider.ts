@@ -195,7 +195,7 @@ const analyseErrorMetric = (
       canaryPods: countSimulatedCanaryPods(getSimulatedStepWeight(step)),
     },
   );
-  if (verdict === undefined) throw new Error('one metric has one verdict');
+  if (verdict === undefined) throw new Error('expected one verdict for the metric');
   return verdict;
 };
 
@@ -215,7 +215,7 @@ const advanceStepClock = (
   if (isOver && verdict.kind === 'pass')
     return { ...progress, suspected, held: 0, step: progress.step + 1, inStep: INITIAL_PROGRESS.inStep };
   if (held > SIMULATED_STEP_SECONDS + 2 * MAX_HOLD_SECONDS)
-    throw new Error('a step without requests is not what this simulates');
+    throw new Error('the simulation does not support a step without requests');
   return { ...progress, suspected, held };
 };
 

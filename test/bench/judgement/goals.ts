@@ -111,7 +111,7 @@ const buildFalsePositiveGoals = (results: readonly CellResult[]): readonly GoalR
 
 const MULTIPLIER_FAULTS = ['2x', '3x', '5x', '10x'] as const;
 
-const HARM_LIMIT_TEXT = "≤ 2.2 × Wald's floor + one tick";
+const HARM_LIMIT_TEXT = "≤ 2.2 × Wald's floor + one poll";
 
 const buildHarmGoals = (results: readonly CellResult[]): readonly GoalRow[] => {
   const measureHarm = (result: CellResult): CellMeasurement => {

@@ -100,10 +100,14 @@ export const formatGoodReleaseTables = (results: readonly CellResult[]): string 
         computeMeanPromotionSeconds(result).toFixed(0),
       ].join(' / '),
     ),
-    formatTableByNoise('phi and tolerance found in the past, or learnt by the end (means)', good, (result) => {
-      const { phi, tolerance } = computeMeanCalibration(result);
-      return `${phi.toFixed(1)} / ${tolerance.toFixed(2)}`;
-    }),
+    formatTableByNoise(
+      'phi and tolerance, estimated from history or by the end of the release (means)',
+      good,
+      (result) => {
+        const { phi, tolerance } = computeMeanCalibration(result);
+        return `${phi.toFixed(1)} / ${tolerance.toFixed(2)}`;
+      },
+    ),
     formatTableByDecider(INDEPENDENT_NOISE),
     formatTableByDecider('incident of 8x'),
   ].join('\n');

@@ -58,7 +58,7 @@ const compareSignaturesWithBotocore = ({ python }: MotoServer): void => {
     return signedRequest.headers.at(-1)?.[1] !== botocoreSignatures[index];
   });
   const observed = `${cases.length - mismatches.length} of ${cases.length}, seed ${SEED} ${JSON.stringify(mismatches[0]) ?? ''}`;
-  reportAssertion("signatures equal botocore's", mismatches.length === 0, observed.trim());
+  reportAssertion("the SigV4 signatures match botocore's", mismatches.length === 0, observed.trim());
 };
 
 type StringMap = Readonly<Record<string, string>>;
@@ -133,13 +133,17 @@ const verifyOidcLogin = async (moto: MotoServer, oidc: StringMap): Promise<void>
     createAwsJob(moto, 'sts', null, { ...sessionKeys, AWS_SECRET_ACCESS_KEY: 'mistaken' }).ask(GET_CALLER_IDENTITY),
   );
   reportAssertion(
-    'and refuses a wrong secret',
+    'moto rejects a wrong secret',
     wrongSecretResponse.includes('SignatureDoesNotMatch'),
     findXmlElementText(wrongSecretResponse, 'Code') ?? wrongSecretResponse,
   );
   const laterJob = createAwsJob(moto, 'sts', null, { ...sessionKeys, ...oidc, GITHUB_RUN_ID: '2' });
   const arn = findXmlElementText(await laterJob.ask(GET_CALLER_IDENTITY), 'Arn') ?? '';
-  reportAssertion("the role of a login action's keys is taken again", arn.endsWith('/metrics/canary-rollout-2'), arn);
+  reportAssertion(
+    "the role behind a login action's keys is assumed again",
+    arn.endsWith('/metrics/canary-rollout-2'),
+    arn,
+  );
 };
 
 const moto = await startMoto();

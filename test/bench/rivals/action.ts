@@ -55,13 +55,15 @@ const createActionContender = (name: string, key: string, extraInputs: ActionInp
 });
 
 /** The shipped bundle with only `prometheus` set. It finds the pods' metrics endpoint through their annotation. */
-export const defaultActionContender = createActionContender('ours, by default', 'ours', {});
+export const defaultActionContender = createActionContender('Canary Rollout, default settings', 'ours', {});
 
 /** The action with `scrape: off`, which reads metrics only from Prometheus. */
-export const prometheusOnlyContender = createActionContender('ours, from Prometheus', 'ours-store', { scrape: 'off' });
+export const prometheusOnlyContender = createActionContender('Canary Rollout, Prometheus', 'ours-store', {
+  scrape: 'off',
+});
 
 /** The action with explicit scraping of the pods. Stable's history still comes from Prometheus. */
-export const directScrapeContender = createActionContender('ours, with scrape', 'ours-scrape', {
+export const directScrapeContender = createActionContender('Canary Rollout, direct scraping', 'ours-scrape', {
   scrape: `:${PORT.farmMetrics}/metrics`,
 });
 
@@ -75,7 +77,7 @@ const istioPlane: RouterDataPlane = {
  * does not mirror for this route.
  */
 export const mirroringContender: Contender = {
-  name: 'ours, on copies first',
+  name: 'Canary Rollout, mirroring first',
   key: 'ours-mirror',
   plane: istioPlane,
   install: async (context, namespace) => {

@@ -150,7 +150,7 @@ export const createArgoContender = (intervalSeconds: number): Contender => ({
       buildArgoRollout(namespace),
       ...buildTraefikRouteObjects(namespace),
     ]);
-    await context.kube.until(`${namespace} healthy`, async () =>
+    await context.kube.until(`the Rollout in ${namespace} to be healthy`, async () =>
       isRolloutHealthy(await context.kube.get(buildRolloutApiPath(namespace))),
     );
     return { host: shop.host, release: (version) => releaseWithArgo(context, namespace, version) };

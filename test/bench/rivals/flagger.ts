@@ -69,7 +69,7 @@ const releaseWithFlagger = async (
   const readPhase = (): Promise<string> => readCanaryPhase(context, namespace);
   // The Canary keeps the previous release's phase until Flagger notices the new image.
   const started = await pollUntilNonNull(60_000, async () => ((await readPhase()) === 'Progressing' ? true : null));
-  if (started === null) return { verdict: 'no verdict', reason: 'it did not notice the release' };
+  if (started === null) return { verdict: 'no verdict', reason: 'Flagger did not start the release' };
   const verdict = await pollUntilNonNull(
     CONTENDER_PLAN.longestMs,
     async () => VERDICT_BY_PHASE[await readPhase()] ?? null,

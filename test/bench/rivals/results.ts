@@ -12,8 +12,8 @@ export interface BenchReleaseKind {
 }
 
 export const BENCH_RELEASE_KINDS: readonly BenchReleaseKind[] = [
-  { key: 'fifty', what: 'fails 50 % more', tag: '-bad50' },
-  { key: 'five', what: 'fails 5 % more', tag: '-bad5' },
+  { key: 'fifty', what: '50% more errors', tag: '-bad50' },
+  { key: 'five', what: '5% more errors', tag: '-bad5' },
   { key: 'good', what: 'as good as stable', tag: '' },
 ];
 
@@ -51,19 +51,19 @@ const formatVerdictCounts = (results: readonly ContenderResult[]): string =>
 export const formatContenderResult = (result: ContenderResult): string =>
   [
     `${result.contender.name}: ${result.verdict}`,
-    `${result.failed} of ${result.answers} canary answers failed`,
+    `${result.failed} of ${result.answers} canary requests failed`,
     `${result.lost} lost`,
     `${(result.exposedMs / 1000).toFixed(1)} s`,
     result.reason,
   ].join(' | ');
 
 const TABLE_HEADER = [
-  'the release',
-  'judged by',
+  'new version',
+  'tool',
   'verdicts',
   'failed user requests, mean',
-  'first to last canary answer, mean',
-  'answered by no pod, all runs',
+  'first to last canary response, mean',
+  'requests that reached no pod, all runs',
 ];
 
 const buildResultRow = (kind: BenchReleaseKind, contenderResults: readonly ContenderResult[]): readonly string[] => {

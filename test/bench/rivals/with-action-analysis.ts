@@ -10,7 +10,7 @@ const NO_STEP_INPUTS = { weights: '', interval: '', drain: '' };
  * objects and checks stay unchanged.
  */
 export const withActionAnalysis = (rival: Contender): Contender => ({
-  name: `${rival.name}, our judge beside it`,
+  name: `${rival.name}, with Canary Rollout's analysis`,
   key: `${rival.key}-judged`,
   install: async (context, namespace) => {
     const { host } = await rival.install(context, namespace);

@@ -78,7 +78,7 @@ const toBenchProvider = ({ name, bucketMs, delayMs }: CountProvider): BenchProvi
     tests: ['test/unit/providers/vendors/conformance', `store ${name},`],
     triedOn: existsSync(recordingPath)
       ? (JSON.parse(readFileSync(recordingPath, 'utf8')) as { readonly of: string }).of
-      : '*stand-in*',
+      : '*mock*',
     age: `${delayMs / 1000} to ${(delayMs + bucketMs) / 1000} s`,
     open: async (sandbox) => {
       const { url, asked, stop } = await startMockMetricsProvider(name, sandbox, delayMs);
@@ -95,7 +95,7 @@ export const BENCH_PROVIDERS: readonly BenchProvider[] = [
     name: '`prometheus`, `scrape: off`',
     tests: ['test/unit/providers/prometheus/prometheus.test'],
     triedOn: 'Prometheus, VictoriaMetrics',
-    age: 'a scrape, here 15 s',
+    age: 'one scrape interval, here 15 s',
     open: createPrometheusStarter('off'),
   },
   {
@@ -108,8 +108,8 @@ export const BENCH_PROVIDERS: readonly BenchProvider[] = [
   {
     name: '`prometheus-login`',
     tests: ['test/unit/providers/auth/conformance'],
-    triedOn: 'moto (STS); *stand-ins*',
-    age: 'a scrape',
+    triedOn: 'moto (STS); *mocks*',
+    age: 'one scrape interval',
     open: 'as `prometheus`',
   },
   { name: '`scrape`', tests: SCRAPE_TESTS, triedOn: 'kube-apiserver', age: '1 s', open: startDirectScrape },
@@ -118,29 +118,29 @@ export const BENCH_PROVIDERS: readonly BenchProvider[] = [
   {
     name: '`url`',
     tests: ['test/unit/providers/web/conformance', 'web'],
-    triedOn: '*stand-in*',
+    triedOn: '*mock*',
     age: '2 s',
     open: startWebMetricsServer,
   },
   {
     name: '`external`',
     tests: ['test/unit/providers/web/conformance', 'external'],
-    triedOn: 'kube-apiserver; *stand-in* adapter',
-    age: "the adapter's",
+    triedOn: 'kube-apiserver; *mock* adapter',
+    age: 'depends on the adapter',
     open: 'not measured',
   },
   {
     name: '`job`',
     tests: ['test/acceptance/job-checks'],
     triedOn: 'the Job controller',
-    age: 'its run',
+    age: "the Job's run time",
     open: NO_REQUESTS,
   },
   {
     name: '`preset: pods`',
     tests: ['test/acceptance/pods.test'],
     triedOn: '*sandbox*',
-    age: 'a look',
+    age: 'one poll',
     open: NO_REQUESTS,
   },
 ];

@@ -42,12 +42,16 @@ export interface BenchMetricsSetup {
 }
 
 export const BENCH_METRICS_SETUPS = {
-  counted: { name: 'counted, scraped every second', metrics: ERRORS_METRIC, scrapeSeconds: 1 },
+  counted: { name: 'counters, scraped every second', metrics: ERRORS_METRIC, scrapeSeconds: 1 },
   query: { name: '`query` with {{window}}, every second', metrics: P99_LATENCY_METRIC, scrapeSeconds: 1 },
   errorsOnly: { name: '`query` for errors only, every second', metrics: ERRORS_ONLY_METRIC, scrapeSeconds: 1 },
-  slowCounted: { name: 'counted, every 15 s', metrics: ERRORS_METRIC, scrapeSeconds: 15 },
-  slowWindow: { name: '`query` with {{window}}, every 15 s', metrics: P99_LATENCY_METRIC, scrapeSeconds: 15 },
-  slowPlain: { name: '`query` without, every 15 s', metrics: MEAN_LATENCY_METRIC, scrapeSeconds: 15 },
+  slowCounted: { name: 'counters, scraped every 15 s', metrics: ERRORS_METRIC, scrapeSeconds: 15 },
+  slowWindow: { name: '`query` with {{window}}, scraped every 15 s', metrics: P99_LATENCY_METRIC, scrapeSeconds: 15 },
+  slowPlain: {
+    name: '`query` without {{window}}, scraped every 15 s',
+    metrics: MEAN_LATENCY_METRIC,
+    scrapeSeconds: 15,
+  },
 } as const satisfies Readonly<Record<string, BenchMetricsSetup>>;
 
 export interface TimedGoodRelease {

@@ -70,7 +70,7 @@ export const measureFalsePositives = async (runs: number): Promise<string> => {
   return [
     `### Equal versions of the realistic application, rolled back\n`,
     `${markdownTable([['Traffic', ...EXPORTERS, 'All'], ...rows], { alignDelimiters: false })}\n`,
-    `In all: ${formatShare(falsePositives.length, tasks.length)}.\n`,
+    `Total: ${formatShare(falsePositives.length, tasks.length)}.\n`,
     ...falsePositives.map(({ world, exporter, seed, why }) => `- ${world}, ${exporter}, seed ${seed}, ${why}`),
     '',
   ].join('\n');
