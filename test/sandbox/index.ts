@@ -65,7 +65,7 @@ interface DeploymentStatus {
 const waitUntil = async (description: string, condition: () => boolean, timeoutMs = 10_000): Promise<void> => {
   const deadline = Date.now() + timeoutMs;
   while (!condition()) {
-    if (Date.now() > deadline) throw new Error(`${description} did not happen within ${timeoutMs} ms`);
+    if (Date.now() > deadline) throw new Error(`timed out after ${timeoutMs} ms waiting for ${description}`);
     await new Promise((resolve) => setTimeout(resolve, 10));
   }
 };
@@ -121,7 +121,7 @@ export const startSandbox = async (options: SandboxOptions = {}): Promise<Sandbo
     github,
     kubeconfigPath,
     until: waitUntil,
-    measured: () => waitUntil('samples of the users’ requests', () => countScrapes(prometheus) >= 3),
+    measured: () => waitUntil('Prometheus samples of user requests', () => countScrapes(prometheus) >= 3),
     restart: (podNamespace, name) => {
       const pod = findStoredObject(cluster.context.store, PODS, podNamespace, name);
       if (pod === undefined) throw new Error(`there is no pod ${podNamespace}/${name}`);
@@ -131,7 +131,7 @@ export const startSandbox = async (options: SandboxOptions = {}): Promise<Sandbo
     past: (options) => backfillHistory(cluster, traffic, prometheus, options),
     ready: (deploymentNamespace, deployment, timeoutMs) =>
       waitUntil(
-        `${deploymentNamespace}/${deployment} ready`,
+        `${deploymentNamespace}/${deployment} to be ready`,
         () => isDeploymentReady(cluster, deploymentNamespace, deployment),
         timeoutMs,
       ),

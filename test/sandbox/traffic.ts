@@ -286,7 +286,7 @@ export const createTraffic = (cluster: SandboxCluster, defaultSeed: number): San
     records,
     start: (options) => {
       const { rps, namespace = 'shop', seed = defaultSeed } = options;
-      if (!(rps > 0 && rps <= 1000)) throw new Error(`rps is ${rps}; the sandbox sends some, and up to 1000`);
+      if (!(rps > 0 && rps <= 1000)) throw new Error(`rps is ${rps}; it must be above 0, and up to 1000`);
       const stream: TrafficStream = {
         options: { ...options, namespace, seed },
         random: createNamedRandomStreams(seed),

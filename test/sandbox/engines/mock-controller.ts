@@ -40,7 +40,7 @@ export const createObjectGetter =
   (cluster: SandboxCluster, apiVersion: string, kind: string, name = 'checkout') =>
   (): KubeObject => {
     const object = cluster.get(apiVersion, kind, 'shop', name);
-    if (object === null) throw new Error(`${kind} ${name} is not there`);
+    if (object === null) throw new Error(`${kind} ${name} does not exist`);
     return object;
   };
 

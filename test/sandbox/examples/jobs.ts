@@ -103,7 +103,7 @@ const runJob = async (job: ExampleJob, baseContexts: ExpressionContexts, runner:
       );
       if (run.code !== 0) throw new Error(`A run step exited with ${run.code}:\n${run.stdout}`);
       if (step.id !== undefined) steps[step.id] = run;
-    } else throw new Error(`test/sandbox/examples/jobs.ts cannot play this step: ${JSON.stringify(step)}`);
+    } else throw new Error(`test/sandbox/examples/jobs.ts cannot simulate this step: ${JSON.stringify(step)}`);
   }
   return { runs, outputs: interpolateAll(job.outputs, contexts) };
 };

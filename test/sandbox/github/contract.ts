@@ -69,7 +69,7 @@ export const loadGitHubApiContract = (): GitHubApiContract => {
   return {
     request: (template, method, body) => {
       const operation = findOperation(template, method);
-      if (operation === undefined) return [`${method} ${template} is not in the description`];
+      if (operation === undefined) return [`${method} ${template} is not in GitHub's OpenAPI description`];
       if (getJsonSchema(operation.requestBody) === undefined)
         return body === null ? [] : [`${method} ${template} takes no body`];
       return listSchemaViolations(
@@ -83,7 +83,8 @@ export const loadGitHubApiContract = (): GitHubApiContract => {
       const response = findOperation(template, method)?.responses[String(code)];
       // GitHub can return 403, 404 or 422 for any operation, even where its description does not list them.
       if (response === undefined && [403, 404, 422].includes(code)) return [];
-      if (response === undefined) return [`${method} ${template}: ${code} is not an answer of the description`];
+      if (response === undefined)
+        return [`${method} ${template}: status ${code} is not in GitHub's OpenAPI description`];
       const sharedResponseName = response.$ref?.split('/').at(-1);
       const path =
         sharedResponseName === undefined

@@ -179,6 +179,6 @@ export const aggregateSamples = (
     return groups.flatMap((group) => group.samples.sort((a, b) => sign * (a.value - b.value)).slice(0, count));
   }
   const compute = AGGREGATES[name];
-  if (compute === undefined) throw new ExecutionError(`the sandbox does not play the aggregation ${name}`);
+  if (compute === undefined) throw new ExecutionError(`the sandbox does not implement the aggregation ${name}`);
   return groups.map((group) => ({ labels: group.labels, value: compute(group.samples.map(({ value }) => value)) }));
 };

@@ -137,7 +137,7 @@ const evaluateFunctionCall = (query: Query, node: SyntaxNode): PromqlValue => {
   const [identifier] = getCachedChildNodes(node);
   const name = identifier ? getNodeText(query, identifier) : '';
   const definition: PromFunction | undefined = PROMQL_FUNCTIONS[name];
-  if (definition === undefined) throw new ExecutionError(`the sandbox does not play the function ${name}`);
+  if (definition === undefined) throw new ExecutionError(`the sandbox does not implement the function ${name}`);
   const nodes = listChildExpressions(findChildNode(node, 'FunctionCallBody'));
   const { takes } = definition;
   if (nodes.length !== takes.length)
@@ -192,7 +192,7 @@ const evaluateAggregation = (query: Query, node: SyntaxNode): PromqlValue => {
 const parseVectorMatching = (query: Query, node: SyntaxNode): VectorMatching => {
   const clause = findChildNode(node, 'MatchingModifierClause');
   if (findChildNode(clause, 'GroupLeft') || findChildNode(clause, 'GroupRight'))
-    throw new ExecutionError('the sandbox does not play group_left and group_right');
+    throw new ExecutionError('the sandbox does not implement group_left and group_right');
   return { kind: findChildNode(clause, 'On') ? 'on' : 'ignoring', labels: readLabelNames(query, clause) };
 };
 
@@ -252,7 +252,7 @@ const evaluateSyntaxNode = (query: Query, node: SyntaxNode): PromqlValue => {
       throw new ParseError(node.from + 1, 'empty parentheses');
     }
     default:
-      throw new ExecutionError(`the sandbox does not play ${node.name}`);
+      throw new ExecutionError(`the sandbox does not implement ${node.name}`);
   }
 };
 

@@ -57,7 +57,8 @@ const canJobStart = (job: DocumentedJob, { jobs }: DocumentedWorkflow, resultsBy
   const isConditionTrue = (condition: string): boolean => {
     const [, name = '', key = '', value] =
       /^fromJSON\(needs\.(\w+)\.outputs\.result\)\.(\w+) == '(.*)'$/.exec(condition) ?? [];
-    if (jobs[name]?.outputs?.['result'] === undefined) throw new Error(`\`if: ${condition}\` is not played`);
+    if (jobs[name]?.outputs?.['result'] === undefined)
+      throw new Error(`the sandbox does not implement \`if: ${condition}\``);
     return JSON.parse(resultsByJob[name]?.at(-1)?.outputs['result'] ?? '')[key] === value;
   };
   return job.if?.split(' || ').some(isConditionTrue) ?? true;

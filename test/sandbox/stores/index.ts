@@ -74,7 +74,7 @@ export const handleProviderCall = (
   fault: ProviderFault | null,
 ): ProviderResponse => {
   const api = MOCK_APIS[name];
-  if (api === undefined) throw new Error(`test/sandbox/stores/index.ts has no stand-in for the store ${name}`);
+  if (api === undefined) throw new Error(`test/sandbox/stores/index.ts has no mock for the metrics provider ${name}`);
   if (!api.route.test(`${call.method} ${call.url.pathname}`)) return buildResponse(404, 'not found');
   const refusal = api.refusal?.(call) ?? null;
   if (refusal !== null) return buildResponse(...refusal);

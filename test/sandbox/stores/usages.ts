@@ -125,7 +125,8 @@ export const AWS_KEYS = { AWS_ACCESS_KEY_ID: 'AKIAOFTHESANDBOX0001', AWS_SECRET_
 
 export const getProviderExample = (name: string): ProviderExample => {
   const example = PROVIDER_EXAMPLES[name];
-  if (example === undefined) throw new Error(`test/sandbox/stores/usages.ts has no example for the store ${name}`);
+  if (example === undefined)
+    throw new Error(`test/sandbox/stores/usages.ts has no example for the metrics provider ${name}`);
   return example;
 };
 

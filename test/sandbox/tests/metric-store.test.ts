@@ -9,7 +9,7 @@ const SCRAPE_INTERVAL_MS = 500;
 
 describe.each<[string, ReplicaOptions | undefined]>([
   ['', undefined],
-  [' with the series of two replicas', { mode: 'labelled', skewMs: 180 }],
+  [' with series from two replicas', { mode: 'labelled', skewMs: 180 }],
 ])("the sandbox's Prometheus%s", (_name, replicas) => {
   const sandboxes: Sandbox[] = [];
   afterAll(async () => {

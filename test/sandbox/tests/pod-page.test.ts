@@ -51,8 +51,8 @@ describe("the API server's pod proxy in the sandbox", () => {
   });
 
   test.each([
-    ['where nobody listens', '9999', 503, 'connection refused'],
-    ['by the name of a port', 'http', 503, 'error trying to reach service'],
+    ['on a closed port', '9999', 503, 'connection refused'],
+    ['by port name', 'http', 503, 'error trying to reach service'],
   ])('returns 503 when a pod is addressed %s', async (_name, port, code, message) => {
     const { name, get } = await startSinglePodSandbox();
 
