@@ -68,13 +68,16 @@ const expectNextReleaseSucceeds = async (
 };
 
 const RECOVERIES = {
-  'the same release, which migrates once': async (shop: WholeReleaseShop, form: WholeReleaseMode): Promise<void> => {
+  'a re-run of the same release, which migrates only once': async (
+    shop: WholeReleaseShop,
+    form: WholeReleaseMode,
+  ): Promise<void> => {
     await expectNextReleaseSucceeds(shop, form, GOOD_IMAGE);
     expect(shop.app.migrations).toEqual([GOOD_IMAGE]);
   },
   'another release': (shop: WholeReleaseShop, form: WholeReleaseMode): Promise<void> =>
     expectNextReleaseSucceeds(shop, form, OTHER_IMAGE),
-  'a sweep without the files, which says what is due': async (
+  'a sweep without the files, which reports the remaining work': async (
     shop: WholeReleaseShop,
     form: WholeReleaseMode,
   ): Promise<void> => {

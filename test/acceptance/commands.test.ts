@@ -166,7 +166,7 @@ describe.concurrent('a command sent with `kubectl annotate`', () => {
       expect(await sendCommandByAnnotation(shop, 'pause')).toBe(200);
       await release.said(PAUSE_REQUESTED);
       const polls = countRoutePolls(shop) - before;
-      await shop.until('the annotation taken away', () => readCommandAnnotation(shop) === undefined);
+      await shop.until('the removal of the command annotation', () => readCommandAnnotation(shop) === undefined);
       const paused = readSavedState(shop);
       await sendCommandByAnnotation(shop, 'resume');
       await release.said(RESUME_REQUESTED);

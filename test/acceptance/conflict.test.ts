@@ -119,8 +119,8 @@ describe.concurrent('another writer during a release', () => {
   );
 
   test.each([
-    ['changes our weights', 'after the last look of a step', SETTING_WEIGHT_50, withOverwrittenWeights],
-    ['removes our entry', 'before it has a weight', SETTING_WEIGHT_20, withoutCanaryBackend],
+    ['changes the weights', 'just before the next weight is set', SETTING_WEIGHT_50, withOverwrittenWeights],
+    ['removes the canary backend', 'before its first weight', SETTING_WEIGHT_20, withoutCanaryBackend],
   ] as const)('rolls back without overwriting the change if another writer %s %s', (_what, _when, line, change) =>
     inShop({ rps: 50 }, async (shop) => {
       const changed: { writes?: number } = {};

@@ -20,7 +20,7 @@ describe('5xx responses that `failures` does not count', () => {
   const STEPS = { weights: '50', interval: '20s' };
 
   test.each([
-    ['a metric that nobody exports', MISSING_SERIES],
+    ['a metric that no pod exports', MISSING_SERIES],
     ['another status', `http_requests_total{${PODS_MATCHER}, code="503"}`],
     ['a label value that no series has', `http_requests_total{${PODS_MATCHER}, namespace="$NAMESPACE", code=~"5.."}`],
   ])('rolls back on uncounted 5xx responses when `failures` selects %s', (_, failures) =>
@@ -115,10 +115,10 @@ describe('a suspicious query or threshold', () => {
   const SUCCESS_RATE = `sum(rate(http_requests_total{${PODS_MATCHER}, code="200"}[{{window}}])) / sum(rate(${REQUESTS}[{{window}}]))`;
 
   test.each([
-    ['a ratio as the limit of a percentage', { query: `100.0 * ${SUCCESS_RATE}`, min: 0.99 }, 'unusual-gate'],
-    ['an upper limit on the success rate', { query: SUCCESS_RATE, max: 0.99 }, 'unusual-gate'],
+    ['a ratio as the threshold of a percentage', { query: `100.0 * ${SUCCESS_RATE}`, min: 0.99 }, 'unusual-gate'],
+    ['an upper threshold on the success rate', { query: SUCCESS_RATE, max: 0.99 }, 'unusual-gate'],
     [
-      'a variable of a dashboard',
+      'an unresolved dashboard variable',
       { query: `sum(http_requests_total{${PODS_MATCHER}, namespace="$ns", code="500"}) or vector(0)`, max: 1 },
       'unseen-series',
     ],

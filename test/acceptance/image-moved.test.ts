@@ -47,7 +47,7 @@ describe.concurrent('the image of the updated stable', () => {
       const wrongIds = listStableImageIds(shop);
       for (const { metadata } of shop.cluster.list('v1', 'Pod', 'shop'))
         if (metadata.labels?.['app'] === 'checkout') shop.cluster.delete('v1', 'Pod', 'shop', metadata.name);
-      await shop.until('pods of the judged image', () => {
+      await shop.until('pods with the analysed image', () => {
         const ids = listStableImageIds(shop);
         return ids.length === 3 && ids.every((id) => id.startsWith(MIRROR_REPOSITORY) && !wrongIds.includes(id));
       });

@@ -109,8 +109,12 @@ describe('a Job check', () => {
   );
 
   test.each([
-    ['does not end', JOB_YAML, 'Check failed: Job k8s/smoke.yaml did not finish within 20'],
-    ['has no image', JOB_YAML.replace('{{image}}', 'test:missing'), 'did not start within 20s, ImagePullBackOff'],
+    ['does not finish', JOB_YAML, 'Check failed: Job k8s/smoke.yaml did not finish within 20'],
+    [
+      'cannot pull its image',
+      JOB_YAML.replace('{{image}}', 'test:missing'),
+      'did not start within 20s, ImagePullBackOff',
+    ],
   ])('rolls back if the check Job %s', (_name, text, reason) =>
     inShop({}, async (shop) => {
       await expectCheckRollback(shop, await shop.release({ checks }, createJobWorkspace(text)), reason);

@@ -67,7 +67,7 @@ describe.concurrent('a cohort (`match`)', () => {
     'rolls back within seconds of a total failure on the cohort, even after a long healthy period',
     inShopWithCohort(async (shop) => {
       const run = startShopRelease(shop, { ...MATCH_INPUTS, 'match-for': '1h' });
-      await shop.until('many good answers', () => listNewVersionRequests(shop).length > 1_000, 30_000);
+      await shop.until('many successful responses', () => listNewVersionRequests(shop).length > 1_000, 30_000);
       setPodErrorRate(shop, 'checkout-canary', 1);
       const release = await run.ended;
 
@@ -99,7 +99,7 @@ describe.concurrent('a cohort (`match`)', () => {
     inShopWithCohort(async (shop) => {
       expectStatus(await shop.release({ ...MATCH_INPUTS, until: '0' }), 'paused', 'paused', 0);
       const before = listNewVersionRequests(shop).length;
-      await shop.until('more of the cohort', () => listNewVersionRequests(shop).length > before + 50);
+      await shop.until('more requests from the cohort', () => listNewVersionRequests(shop).length > before + 50);
 
       expect((await runCommandJob(shop, 'abort')).outputs).toMatchObject({ status: 'aborted' });
     }),
@@ -128,7 +128,7 @@ describe.concurrent('a cohort (`match`)', () => {
       expect([resource, name]).toEqual(['services', 'checkout-canary']);
       const service = shop.object('Service', name);
       shop.cluster.apply([{ ...service, spec: { ...(service.spec as object), selector: JSON.parse(patch)[1].value } }]);
-      await shop.until('everybody on stable', () =>
+      await shop.until('all traffic on stable', () =>
         shop.traffic.records.slice(-100).every(({ version }) => version === '1.4.1'),
       );
       setPodErrorRate(shop, 'checkout-canary', 0.3);

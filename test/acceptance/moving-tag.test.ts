@@ -166,7 +166,7 @@ describe.concurrent('a mutable tag that stable already uses', () => {
       pushLatestTag(shop, 'second');
       const first = startShopRelease(shop, LATEST_INPUTS);
       await first.said(/Pinning stable/);
-      await shop.until('the pin', () => readShopStableImage(shop) !== LATEST_IMAGE);
+      await shop.until('the pinned digest', () => readShopStableImage(shop) !== LATEST_IMAGE);
       await first.die();
       const second = startShopRelease(shop, { ...LATEST_INPUTS, interval: '10s' });
       await second.said(/Step 1\/1/);

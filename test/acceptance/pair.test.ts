@@ -89,7 +89,7 @@ const expectPairRestored = async (shop: Shop, before: unknown, image = STABLE_IM
 
 describe.concurrent.each([
   { where: 'behind one Service', objects: PAIR_BEHIND_SERVICE, open: startServiceTraffic, inputs: REPLICAS_INPUTS },
-  { where: 'beside a route', objects: PAIR_WITH_ROUTE, open: startRouteTraffic, inputs: ROUTE_INPUTS },
+  { where: 'with a route', objects: PAIR_WITH_ROUTE, open: startRouteTraffic, inputs: ROUTE_INPUTS },
 ])('`canary-deployment` $where', ({ objects, open, inputs }) => {
   test(
     "rolls back a bad version, and restores the user's canary Deployment",

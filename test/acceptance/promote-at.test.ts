@@ -106,9 +106,9 @@ const CRASH_POINTS: readonly (readonly [stage: string, line: RegExp])[] = [
   ['the point of no return', PAST_POINT_OF_NO_RETURN],
   ["stable's update", UPDATING_IN_PLACE],
   ['the wait for stable', AWAITING_STABLE],
-  ['the judgement of the updated stable', ANALYSING_STABLE],
-  ["the traffic's return", RETURNING_TRAFFIC],
-  ['the cleaning up', RESTORING_ROUTE],
+  ['the analysis of the updated stable', ANALYSING_STABLE],
+  ['the return of traffic to stable', RETURNING_TRAFFIC],
+  ['the cleanup', RESTORING_ROUTE],
 ];
 
 describe.concurrent('`promote-at: last-step` after a runner dies', () => {

@@ -169,7 +169,7 @@ describe.each([2, 3])('load that triples on the canary, with minReplicas %i', (m
         scaleCanaryHpa(shop, 10);
         await waitMs(15_000);
         changeCanary(shop);
-        await shop.until('the return', () => readRouteWeights(shop)[1] !== 100, 900_000);
+        await shop.until('traffic to return to stable', () => readRouteWeights(shop)[1] !== 100, 900_000);
         const pods = countReadyStablePods(shop);
 
         expect([(await run.ended).outputs['status'], pods]).toEqual([status, 10]);

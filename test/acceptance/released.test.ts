@@ -26,7 +26,7 @@ const inRestoredSnapshot = (
     await restoreReleasedSnapshot(shop, readReleasedSnapshot(version, name));
     const { rules, endpoints } = shop.cluster.dataPlane;
     const isServed = (service: string): boolean => (endpoints.get(`shop/${service}`)?.length ?? 0) > 0;
-    await shop.until('both versions serve', () => ['checkout', 'checkout-canary'].every(isServed));
+    await shop.until('both versions to serve', () => ['checkout', 'checkout-canary'].every(isServed));
     // The sandbox has no data plane for an Ingress.
     if (!name.startsWith('ingress')) {
       await shop.until('the gateway', () => rules.size > 0);

@@ -149,8 +149,8 @@ describe.concurrent('a release with `route: replicas`', () => {
   };
 
   test.for([
-    ['its store', {}],
-    ['the pods themselves', { prometheus: '', scrape: ':9102/metrics' }],
+    ['the metrics provider', {}],
+    ['direct scraping', { prometheus: '', scrape: ':9102/metrics' }],
   ] as const)("tells stable's pods from the canary's despite identical labels, with metrics from %s", ([, source]) =>
     inShop(EXPOSED_SHOP, async (shop) => {
       await startServiceTraffic(shop);

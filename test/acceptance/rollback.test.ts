@@ -119,7 +119,7 @@ describe.concurrent('`command: rollback` without an earlier version', () => {
         container.image = GOOD_IMAGE;
       });
       const countReplicaSets = (): number => shop.cluster.list('apps/v1', 'ReplicaSet', 'shop').length;
-      await shop.until('the old ReplicaSet to go', () => countReplicaSets() === 1);
+      await shop.until('the deletion of the old ReplicaSet', () => countReplicaSets() === 1);
       const release = await shop.release(ROLLBACK_INPUTS);
 
       expectRejected(shop, release, 'nothing-to-roll-back');

@@ -50,7 +50,7 @@ export const startShopRelease = (
     resolveIfLogged();
     const first = await Promise.race([promise, ended]);
     listeners.delete(resolveIfLogged);
-    expect(first === 'said' ? '' : first.stdout, `never said ${pattern}`).toBe('');
+    expect(first === 'said' ? '' : first.stdout, `the log never contained ${pattern}`).toBe('');
   };
   const stopWith = (controller: AbortController) => (): Promise<ReleaseRun> => {
     controller.abort();

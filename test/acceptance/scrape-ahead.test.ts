@@ -96,7 +96,7 @@ describe('direct scraping of annotated pods, ahead of Prometheus', () => {
 
   test.each([
     ['again', true],
-    ['no more without the right', false],
+    ['only while it has the RBAC permission', false],
   ])('a job that resumes the rollout scrapes the pods %s', (_, hasPermission) =>
     inShopWithSlowPrometheus(async (shop) => {
       await shop.release({ ...INPUTS, weights: '20, 50', until: '20', interval: '4s' });

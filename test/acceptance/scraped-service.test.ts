@@ -150,7 +150,11 @@ describe.concurrent("the canary's copy of the Service through which Prometheus d
 
   test.each([
     ['a sweep', (shop: Shop) => runCommandJob(shop, 'sweep', { deployment: '' }), 'accepted'],
-    ['the next run, which goes on', (shop: Shop) => shop.release({ ...ANALYSED_INPUTS, interval: '50s' }), 'promoted'],
+    [
+      'the next run, which resumes the rollout',
+      (shop: Shop) => shop.release({ ...ANALYSED_INPUTS, interval: '50s' }),
+      'promoted',
+    ],
   ])('the metrics Service copy of a killed run is deleted by %s', (_who, next, status) =>
     inShopWithServiceMonitor(async (shop) => {
       const run = startShopRelease(shop, { ...ANALYSED_INPUTS, interval: '50s' });

@@ -157,9 +157,9 @@ describe.concurrent('blue-green without a router', () => {
   );
 
   test.each([
-    ['a weight in between', { weights: '5' }, 'invalid-steps'],
+    ['a weight between 0 and 100', { weights: '5' }, 'invalid-steps'],
     ['`strategy: canary`', { strategy: 'canary', 'keep-stable': '' }, 'invalid-steps'],
-    ['a name', { route: 'selector/checkout', 'keep-stable': '' }, 'invalid-route'],
+    ['an object name after the kind', { route: 'selector/checkout', 'keep-stable': '' }, 'invalid-route'],
     ['`preview`', { preview: 'header x-canary=always' }, 'preview-unsupported'],
   ])('rejects `route: selector` with %s', (_, inputs, rule) =>
     inSelectorShop(async (shop) => {
@@ -273,10 +273,15 @@ describe.concurrent('switching the selector back', () => {
   const ERROR_RATIO_QUERY = `sum(rate(http_requests_total{pod=~"{{pods}}", code=~"5.."}[{{window}}])) / sum(rate(http_requests_total{pod=~"{{pods}}"}[{{window}}]))`;
 
   test.each([
-    ['errors against the baseline', BAD_IMAGE, ERRORS_METRIC, 10_000],
-    ['a few more errors', 'registry.example/checkout:1.5.0-bad10', '- preset: auto', 30_000],
-    ['a threshold', BAD_IMAGE, `- { name: errors, query: '${ERROR_RATIO_QUERY}', max: 0.05, every: 2s }`, 30_000],
-    ['latency against the baseline', 'registry.example/checkout:1.5.0-slow400', '- preset: auto', 90_000],
+    ["a high error rate compared with stable's baseline", BAD_IMAGE, ERRORS_METRIC, 10_000],
+    ['a slightly higher error rate', 'registry.example/checkout:1.5.0-bad10', '- preset: auto', 30_000],
+    [
+      'an exceeded threshold',
+      BAD_IMAGE,
+      `- { name: errors, query: '${ERROR_RATIO_QUERY}', max: 0.05, every: 2s }`,
+      30_000,
+    ],
+    ["higher latency than stable's baseline", 'registry.example/checkout:1.5.0-slow400', '- preset: auto', 90_000],
   ])(
     'switches the selector back for %s, long before `keep-stable` ends',
     (_, image, metrics, withinMs) =>

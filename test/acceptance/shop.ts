@@ -138,9 +138,9 @@ const toCheckedRelease = (violations: readonly unknown[], result: RunResult): Re
   const path = result.outputs['report-path'] ?? '';
   const report = path !== '' && existsSync(path) ? readFileSync(path, 'utf8') : '';
   rmSync(result.temp, { recursive: true, force: true });
-  expect([result.leaks, result.post?.leaks ?? []], 'masked values shown').toEqual([[], []]);
-  expect(violations, "GitHub's contract").toEqual([]);
-  expect([result.timedOut, result.post?.timedOut ?? false], 'had to be ended').toEqual([false, false]);
+  expect([result.leaks, result.post?.leaks ?? []], 'masked secrets that appeared in the output').toEqual([[], []]);
+  expect(violations, "violations of GitHub's OpenAPI description").toEqual([]);
+  expect([result.timedOut, result.post?.timedOut ?? false], 'the main or post step timed out').toEqual([false, false]);
   expect(`${result.stdout}\n${result.post?.stdout ?? ''}`).not.toMatch(/internal error|UnhandledPromise/i);
   const everything = `${collectVisibleText(result)}\n${report}`;
   return { ...result, result: parseResultOutput(result.outputs['result']), report, everything };
@@ -230,7 +230,7 @@ export const expectRejected = (shop: Shop, release: ReleaseRun, code: string): v
 export const expectCleanedUp = async (shop: Shop): Promise<void> => {
   const leftovers = shop.remains().filter((text) => !/(^| on )(Pod|ReplicaSet) /.test(text));
   expect(leftovers).toEqual([]);
-  await shop.until('the collector', () => shop.remains().length === 0);
+  await shop.until('garbage collection', () => shop.remains().length === 0);
 };
 
 export interface JsonPatchStep {

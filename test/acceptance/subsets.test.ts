@@ -117,13 +117,13 @@ describe('one of two Istio subsets behind a Service', () => {
       ['[istio-shared-service]', '`subset: v1`'],
     ],
     [
-      'the route knows no subsets',
+      "the route's kind has no subsets",
       [[buildSubsetDestination('v1')]],
       { route: 'httproute/checkout' },
       ['Deployment other'],
     ],
     [
-      'a preview would take the requests of the other',
+      "a preview would take the other Deployment's requests",
       [[buildSubsetDestination('v1')], [buildSubsetDestination('v2')]],
       { preview: 'header x-try=1' },
       ['[istio-shared-service]', 'subset v2'],

@@ -37,7 +37,7 @@ const expectSweepEntry = (release: ReleaseRun, entry: object): void => {
 
 const waitForHoldToExpire = async (shop: Shop): Promise<void> => {
   const expiry = Date.now() + 1_100;
-  await shop.until('the end of hold', () => Date.now() > expiry);
+  await shop.until('`hold` to expire', () => Date.now() > expiry);
 };
 
 const countFailuresInPrometheus = ({ prometheus }: Shop): number =>
@@ -112,7 +112,7 @@ describe.concurrent('a sweep of a paused rollout', () => {
         20,
       );
       injectCanaryErrors(shop);
-      await shop.until('failures that the store knows', () => countFailuresInPrometheus(shop) > 60);
+      await shop.until('failures in the metrics provider', () => countFailuresInPrometheus(shop) > 60);
       const sweep = await runSweep(shop);
 
       expectSweepEntry(sweep, { phase: 'rolled-back', weight: 0, failed: false });

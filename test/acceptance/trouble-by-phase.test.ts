@@ -37,10 +37,10 @@ interface ApiFault {
 const API_FAULTS: readonly ApiFault[] = [
   { what: 'resets connections', answer: { kind: 'reset' }, times: 4 },
   { what: 'is unavailable', answer: buildStatusFault(503, 'ServiceUnavailable'), times: 4 },
-  { what: 'asks for patience', answer: buildStatusFault(429, 'TooManyRequests'), times: 3 },
-  { what: 'loses the answers to writes', answer: { kind: 'lost-answer' }, times: 1, isWriteOnly: true },
+  { what: 'throttles with 429', answer: buildStatusFault(429, 'TooManyRequests'), times: 3 },
+  { what: 'drops its responses to writes', answer: { kind: 'lost-answer' }, times: 1, isWriteOnly: true },
   { what: 'reports conflicts', answer: buildStatusFault(409, 'Conflict'), times: 2, isWriteOnly: true },
-  { what: 'says nothing', answer: { kind: 'silence' }, times: 1 },
+  { what: 'does not respond', answer: { kind: 'silence' }, times: 1 },
 ];
 
 const isObjectWrite = ({ verb, resource, dryRun }: AuditEntry): boolean =>
@@ -58,7 +58,7 @@ describe.concurrent('a temporary API server fault', () => {
       shop.cluster.faults.push(fault);
       const release = await shop.release();
 
-      expect(fault.times, 'requests that it did not meet').toBe(0);
+      expect(fault.times, 'injected faults that hit no request').toBe(0);
       expectStatus(release, 'promoted', 'completed', 0);
       expect(readShopStableImage(shop)).toBe(GOOD_IMAGE);
       expect(shop.traffic.report().lostBy).toEqual({});
@@ -70,10 +70,10 @@ describe.concurrent('a temporary API server fault', () => {
 const PROVIDER_OUTAGES: readonly (readonly [string, PrometheusFault['answer']])[] = [
   ['refuses connections', { kind: 'reset' }],
   ['is unavailable', { kind: 'status', code: 503 }],
-  ['asks for patience', { kind: 'status', code: 429, retryAfterSeconds: 1 }],
-  ['wants other credentials', { kind: 'status', code: 401 }],
-  ['breaks off its answers', { kind: 'broken-json' }],
-  ['finds nothing', { kind: 'result', data: { resultType: 'matrix', result: [] } }],
+  ['throttles with 429', { kind: 'status', code: 429, retryAfterSeconds: 1 }],
+  ['rejects the credentials', { kind: 'status', code: 401 }],
+  ['returns truncated JSON', { kind: 'broken-json' }],
+  ['returns no series', { kind: 'result', data: { resultType: 'matrix', result: [] } }],
 ];
 
 /** Makes Prometheus fail every query, starting with the first one in this phase. */

@@ -115,7 +115,7 @@ describe.concurrent('`until: promotion`', () => {
       const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
       const release = await shop.release(UNTIL_PROMOTION_INPUTS);
       expectPausedAtWeight(shop, release, 100);
-      await shop.until('the canary to have it all', () => listRecentVersions(shop).join() === '1.4.2');
+      await shop.until('all traffic on the canary', () => listRecentVersions(shop).join() === '1.4.2');
       expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
       await deployToStable(shop, GOOD_IMAGE);
       const resume = await runCommandJob(shop, 'resume');

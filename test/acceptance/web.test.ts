@@ -30,8 +30,8 @@ const serveCountersEndpoint = async (shop: Shop): Promise<StepInputs> => {
 test.each([
   ['counters', GOOD_IMAGE, 'completed', COUNTED_METRIC, '10s'],
   ['counters', 'registry.example/checkout:2-bad5', 'metric-failed', COUNTED_METRIC, '60s'],
-  ['one number', GOOD_IMAGE, 'completed', MEASURED_METRIC, '10s'],
-  ['one number', BAD_IMAGE, 'metric-failed', MEASURED_METRIC, '10s'],
+  ['a single value', GOOD_IMAGE, 'completed', MEASURED_METRIC, '10s'],
+  ['a single value', BAD_IMAGE, 'metric-failed', MEASURED_METRIC, '10s'],
 ])('with only %s from a web endpoint, %s ends as %s', (_name, image, code, metrics, interval) =>
   inShop({ rps: 30 }, async (shop) => {
     const release = await shop.release({ ...(await serveCountersEndpoint(shop)), image, metrics, interval });

@@ -87,7 +87,7 @@ describe.concurrent('a GitOps tool that reverts the route', () => {
     'rolls back before any traffic moves if Argo CD reverts the route, and names Argo CD',
     inShop({ rps: 50 }, async (shop) => {
       const reverting = shop
-        .until('our entry', () => readRouteBackends(shop).length === 2, 60_000)
+        .until('the canary backend in the route', () => readRouteBackends(shop).length === 2, 60_000)
         .then(() => revertRouteAsArgoCd(shop));
       const release = await shop.release();
 
