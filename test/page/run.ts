@@ -26,7 +26,7 @@ const countVisibleEntries = (page: Page): Promise<number> => page.locator('li:vi
 const expectNoHorizontalScroll = async (view: string, page: Page): Promise<void> =>
   expectDeepEqual(
     view,
-    'as wide as the screen',
+    'the page does not scroll horizontally',
     await page.evaluate('document.documentElement.scrollWidth'),
     page.viewportSize()?.width,
   );
@@ -41,16 +41,16 @@ const checkAndScreenshotPage = async (view: string, page: Page, url: string): Pr
   await page.goto(url);
   expectDeepEqual(
     view,
-    'first line and entries',
+    'the title and the number of entries are correct',
     [await page.title(), await countVisibleEntries(page)],
     ['2 rollouts are open', 10],
   );
-  expectDeepEqual(view, 'no error, no other request', unexpectedEvents, []);
+  expectDeepEqual(view, 'there are no console errors or extra requests', unexpectedEvents, []);
   await expectNoHorizontalScroll(view, page);
   const violations = await page.evaluate(
     `${axe.source};axe.run().then(({ violations }) => violations.map(({ id }) => id))`,
   );
-  expectDeepEqual(view, 'axe finds no fault', violations, []);
+  expectDeepEqual(view, 'axe finds no accessibility violations', violations, []);
   return page.screenshot({ fullPage: true });
 };
 
@@ -58,25 +58,32 @@ const checkPhoneInteractions = async (page: Page): Promise<void> => {
   const boxes = await Promise.all((await page.locator('a, input').all()).map((element) => element.boundingBox()));
   expectDeepEqual(
     'phone',
-    'links and filter are 44 px high',
+    'links and the filter box are at least 44 px high',
     boxes.filter((box) => (box?.height ?? 0) >= 44).length,
     8,
   );
   await page.getByRole('searchbox').tap();
   await page.keyboard.type('Rolled eu-west');
   const listVisibleTitles = (): Promise<string[]> => page.locator('li:visible h3').allTextContents();
-  expectDeepEqual('phone', 'the filter', await listVisibleTitles(), ['shop/cart in eu-west']);
+  expectDeepEqual('phone', 'the filter shows only matching entries', await listVisibleTitles(), [
+    'shop/cart in eu-west',
+  ]);
   await page.reload();
-  expectDeepEqual('phone', 'its address keeps it', await listVisibleTitles(), ['shop/cart in eu-west']);
+  expectDeepEqual('phone', 'the filter survives a reload', await listVisibleTitles(), ['shop/cart in eu-west']);
   await page.getByRole('searchbox').fill('nowhere');
-  expectDeepEqual('phone', 'says that nothing fits', await page.getByRole('status').isVisible(), true);
+  expectDeepEqual(
+    'phone',
+    'a notice appears if nothing matches the filter',
+    await page.getByRole('status').isVisible(),
+    true,
+  );
   const isStaleNoticeVisible = (): Promise<boolean> => page.locator('#old').isVisible();
   const isStaleNow = await isStaleNoticeVisible();
   await page.clock.setFixedTime(Date.now() + 3 * 3_600_000);
   await page.reload();
   expectDeepEqual(
     'phone',
-    'called old now, and in three hours',
+    'the stale notice is hidden now, and shown after three hours',
     [isStaleNow, await isStaleNoticeVisible()],
     [false, true],
   );
@@ -104,12 +111,12 @@ const checkHostileTextIsEscaped = async (page: Page): Promise<void> => {
   const snapshots = [{ ...lists, schemaVersion: 1 as const, cluster: text, scope: text, at: 0, problems: [], history }];
   await page.setContent(renderStatusPage({ snapshots, history, expected: [], problems: [] }));
   expectDeepEqual(
-    'odd texts',
-    'entries, and elements made of text',
+    'untrusted text',
+    'all entries are shown, and no text becomes an HTML element',
     [await countVisibleEntries(page), await page.locator('main :is(img, script, a)').count()],
     [3, 0],
   );
-  await expectNoHorizontalScroll('odd texts', page);
+  await expectNoHorizontalScroll('untrusted text', page);
 };
 
 const saveSideBySideScreenshot = (desktop: Buffer, phone: Buffer): Promise<void> => {
@@ -133,7 +140,7 @@ try {
   await withBrowserPage({ ...PHONE, viewport: { width: 320, height: 568 } }, checkHostileTextIsEscaped);
   await withBrowserPage({ ...PHONE, javaScriptEnabled: false }, async (page) => {
     await page.goto(url);
-    expectDeepEqual('no script', 'all entries', await countVisibleEntries(page), 10);
+    expectDeepEqual('without JavaScript', 'all entries are shown', await countVisibleEntries(page), 10);
   });
   if (values.picture) await saveSideBySideScreenshot(desktop, phone);
 } finally {
