@@ -334,7 +334,7 @@ describe('code conventions', () => {
   const forbidden: readonly (readonly [what: string, pattern: RegExp, example: string])[] = [
     ['a default export', /\bexport\s+default\b/, 'export default 1;'],
     ['an enum', /\benum\s+\w+\s*\{/, 'const enum A { B }'],
-    ['a class that is no error', /\bclass\s+\w+\b(?!\s+extends\s+\w*Error\b)/, 'class A extends B {}'],
+    ['a class that does not extend an Error', /\bclass\s+\w+\b(?!\s+extends\s+\w*Error\b)/, 'class A extends B {}'],
     ['a namespace', /\bnamespace\s+\w+\s*\{/, 'namespace A {}'],
   ];
 

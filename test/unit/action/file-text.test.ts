@@ -6,10 +6,10 @@ const UTF16_WITH_BOM = Buffer.concat([Buffer.from([0xff, 0xfe]), Buffer.from(NON
 
 test.each([
   ['UTF-8', Buffer.from(NON_ASCII_YAML)],
-  ['UTF-8 with a mark', Buffer.from(`\uFEFF${NON_ASCII_YAML}`)],
-  ['UTF-16, as `>` of PowerShell writes it', UTF16_WITH_BOM],
-  ['UTF-16 with the other byte first', Buffer.from(UTF16_WITH_BOM).swap16()],
-  ['UTF-16 without a mark', UTF16_WITH_BOM.subarray(2)],
+  ['UTF-8 with a BOM', Buffer.from(`\uFEFF${NON_ASCII_YAML}`)],
+  ["UTF-16 with a BOM, as PowerShell's `>` writes it", UTF16_WITH_BOM],
+  ['big-endian UTF-16', Buffer.from(UTF16_WITH_BOM).swap16()],
+  ['UTF-16 without a BOM', UTF16_WITH_BOM.subarray(2)],
 ])('decodes a file in this encoding: %s', (_, bytes) => {
   expect(decodeUserFile(bytes)).toEqual({ ok: true, value: NON_ASCII_YAML });
 });

@@ -106,7 +106,11 @@ describe('the run context', () => {
       { workflow_run: { head_sha: 'h', head_repository: { full_name: 'mallory/shop' } } },
       'fork',
     ],
-    ['an own workflow run', { workflow_run: { head_sha: 'h', head_repository: { full_name: 'Acme/shop' } } }, 'same'],
+    [
+      'a workflow run from the same repository',
+      { workflow_run: { head_sha: 'h', head_repository: { full_name: 'Acme/shop' } } },
+      'same',
+    ],
     ['a comment on a pull request', { comment: {}, issue: { number: 7, pull_request: {} } }, 'unknown'],
     ['a comment on an issue', { comment: {}, issue: { number: 7 } }, 'same'],
     ['a push', { ref: 'refs/heads/main' }, 'same'],

@@ -306,21 +306,21 @@ describe('metric weights in the evidence score', () => {
   const withName = (metric: MetricSpec, name: string, dryRun = false): MetricSpec => ({ ...metric, name, dryRun });
 
   test.each<[string, readonly MetricSpec[], Record<string, number>]>([
-    ['a single metric is all', [ERRORS], { errors: 1 }],
-    ['a single latency is all', [LATENCY], { latency: 1 }],
-    ['errors have two thirds', [ERRORS, LATENCY], { errors: 2 / 3, latency: 1 / 3 }],
+    ['a single error metric gets weight 1', [ERRORS], { errors: 1 }],
+    ['a single latency metric gets weight 1', [LATENCY], { latency: 1 }],
+    ['errors get two thirds, and latency one third', [ERRORS, LATENCY], { errors: 2 / 3, latency: 1 / 3 }],
     [
-      'metrics of one kind share alike',
+      'metrics of one kind get equal weights',
       [withName(ERRORS, 'a'), withName(ERRORS, 'b'), withName(LATENCY, 'c'), withName(LATENCY, 'd'), CPU],
       { a: 1 / 3, b: 1 / 3, c: 1 / 6, d: 1 / 6 },
     ],
     [
-      'a dry run has no part, and stands for itself',
+      'a dry-run metric gets weight 1, and takes none from the others',
       [withName(ERRORS, 'a', true), withName(LATENCY, 'b'), withName(LATENCY, 'c', true)],
       { a: 1, b: 1, c: 1 },
     ],
-    ['a dry run alone', [withName(ERRORS, 'a', true)], { a: 1 }],
-    ['measured ones have none', [CPU], {}],
+    ['a single dry-run metric gets weight 1', [withName(ERRORS, 'a', true)], { a: 1 }],
+    ['`query` metrics get no weight', [CPU], {}],
   ])('weights the metrics: %s', (_, metrics, expectedWeights) => {
     const weights = computeMetricWeights(metrics);
 

@@ -192,9 +192,9 @@ describe('a counter that decreased', () => {
   });
 
   test.each([
-    ['did not begin anew', buildStateWithInstances({ a: 'uid/0/' }), { a: 'uid/0/' }],
+    ['did not restart', buildStateWithInstances({ a: 'uid/0/' }), { a: 'uid/0/' }],
     ['is gone', buildStateWithInstances({ a: 'uid/0/' }), {}],
-    ['was never looked at before', EMPTY_ERROR_METRIC_STATE, { a: 'uid/1/' }],
+    ['was not polled before', EMPTY_ERROR_METRIC_STATE, { a: 'uid/1/' }],
   ])('ignores and reports a counter decrease if the pod %s', (_, metric, lives) => {
     const podPoll = { podStatus: buildStatusWithInstances(lives), podStatusAt: 3_200, now: 8_100 };
     const counted = countSamplesInOrder([[before], [after, decreaseOptions], [after, podPoll]], metric);

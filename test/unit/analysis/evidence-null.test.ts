@@ -232,10 +232,10 @@ describe('the evidence score of a good release', () => {
   });
 
   test.each([
-    ['both at its ceiling', 0.3, 0.3, 0],
-    ['both below its ceiling', 0.1, 0.1, 0],
-    ['much worse than stable, but not above its floor', 0.02, 0, 0.02],
-    ['above its floor, but as good as stable', 0.2, 0.2, 0.02],
+    ['both versions at the ceiling', 0.3, 0.3, 0],
+    ['both versions below the ceiling', 0.1, 0.1, 0],
+    ['a canary much worse than stable, but not above the floor', 0.02, 0, 0.02],
+    ['a canary above the floor, but as good as stable', 0.2, 0.2, 0.02],
   ])('the expected final score is at most 1: %s', (_, subject, reference, floor) => {
     const settings = buildSettings({ ceiling: 0.3, floor, tolerance: 1 });
     const rounds = [0, 1, 2].map((step) =>

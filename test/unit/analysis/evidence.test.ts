@@ -229,7 +229,7 @@ describe('computeEvidenceScore', () => {
 
   test.each<[string, readonly (readonly [number, number])[], number]>([
     [
-      '31 for 3 of 125 against 2 of 2 375',
+      '31 for canary failures 3/125 and stable failures 2/2,375',
       [
         [1, 1],
         [1, 1],
@@ -240,7 +240,7 @@ describe('computeEvidenceScore', () => {
       31,
     ],
     [
-      '5.5 for 2 of 100 against 2 of 1 900',
+      '5.5 for canary failures 2/100 and stable failures 2/1,900',
       [
         [1, 1],
         [1, 1],

@@ -121,11 +121,11 @@ describe('listPodIntervals', () => {
     ['no data', { metric: 'm', arm: 'stable', kind: 'no-data', why: 'empty' }],
     ['a value', { metric: 'm', arm: 'stable', kind: 'value', value: 3, at: 0 }],
     ['no series', buildCounterSample([], [])],
-    ['failures alone', buildCounterSample([], [buildSeries('a', 'p', [0, 0], [5_000, 3])])],
+    ['failures without requests', buildCounterSample([], [buildSeries('a', 'p', [0, 0], [5_000, 3])])],
     ['one point', buildCounterSample([buildSeries('a', 'p', [0, 5])], [buildSeries('a', 'p', [0, 5])])],
     ['empty series', buildCounterSample([buildSeries('a', 'p')], [buildSeries('a', 'p')])],
-    ['what is not a number', buildCounterSample([buildSeries('a', 'p', [0, Number.NaN], [5_000, 5])], [])],
-    ['what is not finite', buildCounterSample([buildSeries('a', 'p', [0, 0], [5_000, Number.POSITIVE_INFINITY])], [])],
+    ['a NaN value', buildCounterSample([buildSeries('a', 'p', [0, Number.NaN], [5_000, 5])], [])],
+    ['an infinite value', buildCounterSample([buildSeries('a', 'p', [0, 0], [5_000, Number.POSITIVE_INFINITY])], [])],
   ])('returns no intervals for %s', (_, sample) => {
     expect(listPodIntervals(sample, null)).toEqual([]);
   });

@@ -32,34 +32,34 @@ describe('extractCounterIncrements', () => {
     ['nothing from one point', [buildSeries('a', 'p', [1_000, 50])], 0],
     ['the differences between points', [buildSeries('a', 'p', [1_000, 50], [2_000, 53], [3_000, 60])], 10],
     [
-      'nothing of what no counter can show',
+      'nothing from impossible counter values',
       [buildSeries('a', 'p', [1_000, 5], [2_000, Number.NaN], [3_000, 1e300])],
       0,
     ],
-    ['nothing of a counter that stands', [buildSeries('a', 'p', [1_000, 50], [9_000, 50])], 0],
+    ['nothing from a constant counter', [buildSeries('a', 'p', [1_000, 50], [9_000, 50])], 0],
     ['nothing from no points', [buildSeries('a', 'p')], 0],
     [
-      'a later series of a known pod from zero',
+      'a new series of a known pod from zero',
       [buildSeries('200', 'p', [1_000, 50], [4_000, 60]), buildSeries('500', 'p', [4_000, 3])],
       13,
     ],
     [
-      'the same in whatever order the series come',
+      'a new series of a known pod from zero, in any series order',
       [buildSeries('500', 'p', [4_000, 3]), buildSeries('200', 'p', [1_000, 50], [4_000, 60])],
       13,
     ],
     [
-      'only the start of a second target in the pod that is scraped at another moment',
+      'only the increase of a second target in the pod that is scraped at another time',
       [buildSeries('app', 'p', [1_000, 50], [2_000, 51]), buildSeries('sidecar', 'p', [1_900, 900], [2_900, 902])],
       3,
     ],
     [
-      'only the start of a new pod',
+      "nothing from a new pod's first value",
       [buildSeries('a', 'p', [1_000, 50], [9_000, 51]), buildSeries('b', 'q', [9_000, 700])],
       1,
     ],
     [
-      'series without a pod as those of one',
+      'series without a pod label as if they were from one pod',
       [buildSeries('a', null, [1_000, 5], [5_000, 6]), buildSeries('b', null, [5_000, 2])],
       3,
     ],
@@ -151,14 +151,18 @@ describe('extractCounterIncrements', () => {
     });
 
     test.each([
-      ['of several scrapes', low, true],
-      ['of two', [buildSeries('a', 'p', [2_000, 510], [3_000, 4], [4_000, 9])], false],
+      ['that lasts several scrapes', low, true],
+      ['that lasts only two scrapes', [buildSeries('a', 'p', [2_000, 510], [3_000, 4], [4_000, 9])], false],
       [
-        'that is no more of a counter in a second store',
+        'that a lagging Prometheus replica explains',
         [buildSeries('a', 'p', [2_000, 510], [3_000, 504], [3_100, 520])],
         false,
       ],
-      ['in an answer that never shows it high', [buildSeries('a', 'p', [3_000, 4], [4_000, 9], [5_000, 15])], false],
+      [
+        'in a response without the earlier high value',
+        [buildSeries('a', 'p', [3_000, 4], [4_000, 9], [5_000, 15])],
+        false,
+      ],
     ])('decides whether a counter drop is sustained, for a drop %s (case %#)', (_, response, isSustained) => {
       const { cursors } = extractCounterIncrements({}, high, OPTIONS);
 

@@ -51,7 +51,7 @@ describe('an updated stable that exceeds a threshold', () => {
   test.each([
     ['`max`', {}, [0.9]],
     ['`max-increase`', { max: null, maxIncrease: 0.2 }, [0.9]],
-    ['`max` in the last step that left it any traffic', {}, [0.9, null]],
+    ['`max` in the last step in which it had traffic', {}, [0.9, null]],
   ])(
     'does not fail the updated stable by a range that includes an old version above %s',
     (_limit, change, oldStableValues) => {
@@ -87,13 +87,13 @@ describe('an updated stable that exceeds a threshold', () => {
   });
 
   test.each([
-    ['the old version was within it', RANGE_QUERY_BY_WORKLOAD, [0.2]],
-    ['the old version was within it again', RANGE_QUERY_BY_WORKLOAD, [0.9, 0.2]],
-    ['nothing is known of the old version', RANGE_QUERY_BY_WORKLOAD, [null]],
-    ['the query names its pods', 'max_over_time(p99{pod=~"{{pods}}"}[5m])', [0.9]],
-    ['the query takes the window', 'max_over_time(p99{workload="{{deployment}}"}[{{window}}])', [0.9]],
-    ['the query has no range and names its pods', 'max(p99{pod=~"{{pods}}"})', [0.9]],
-    ['the query has no range, and the old version was within it', GAUGE_QUERY, [0.2]],
+    ['the old version was within the threshold', RANGE_QUERY_BY_WORKLOAD, [0.2]],
+    ['the old version had returned to within the threshold', RANGE_QUERY_BY_WORKLOAD, [0.9, 0.2]],
+    ['there is no data for the old version', RANGE_QUERY_BY_WORKLOAD, [null]],
+    ['the query selects by {{pods}}', 'max_over_time(p99{pod=~"{{pods}}"}[5m])', [0.9]],
+    ['the query uses {{window}}', 'max_over_time(p99{workload="{{deployment}}"}[{{window}}])', [0.9]],
+    ['the query has no range and selects by {{pods}}', 'max(p99{pod=~"{{pods}}"})', [0.9]],
+    ['the query has no range, and the old version was within the threshold', GAUGE_QUERY, [0.2]],
   ])('fails an updated stable above the threshold if %s', (_where, query, oldStableValues) =>
     expect(analyseUpdatedStable({ query }, oldStableValues).verdict.kind).toBe('failed'),
   );

@@ -56,11 +56,11 @@ test.each<[string, MockResponse, MockResponse, Partial<PlannedRequest>, string |
   ['an empty body like stable', { bytes: 0 }, { bytes: 0 }, {}, null],
   ['an empty body with `min-size: 0`', { bytes: 0 }, {}, { minSize: 0 }, null],
   ['a body below `min-size`', { bytes: 800 }, {}, { minSize: 900 }, 'size'],
-  ['ten times 5 ms', { ms: 50 }, { ms: 5 }, {}, null],
-  ['half a second more than 1 s', { ms: 1_500 }, { ms: 1_000 }, {}, null],
-  ['300 ms instead of 40', { ms: 300 }, {}, {}, 'latency'],
+  ['50 ms instead of 5 ms', { ms: 50 }, { ms: 5 }, {}, null],
+  ['1.5 s instead of 1 s', { ms: 1_500 }, { ms: 1_000 }, {}, null],
+  ['300 ms instead of 40 ms', { ms: 300 }, {}, {}, 'latency'],
   ['300 ms with `latency: false`', { ms: 300 }, {}, { comparesLatency: false }, null],
-  ['a fix of a stable that fails', {}, { status: 500 }, {}, null],
+  ['a canary that fixes a failing stable', {}, { status: 500 }, {}, null],
 ])('compares the versions’ responses to generated load, given %s', (_what, canary, stable, request, signal) => {
   const state = runLoad(respondByVersion(canary, stable), request);
 

@@ -49,7 +49,7 @@ const withStableUpdated = (rollout: Rollout): Rollout => {
 describe('the scrape interval in which stable was updated', () => {
   test.each([
     ['a router’s series', null],
-    ['a pod that was there before', 'old'],
+    ['an old pod’s series', 'old'],
   ])('ignores the scrape that spans stable’s update in %s, and analyses the next one', (_series, pod) => {
     const before = recordScrape(recordScrape(buildRolloutAtFirstWeight(), 0, [0, 0], pod), 15, [500, 500], pod);
     const mixed = recordScrape(withStableUpdated(before), 30, [800, 900], pod);

@@ -47,7 +47,7 @@ describe("health of the canary's pods", () => {
   test.each([
     ['restarts before it was first ready', [buildPod({ ready: 'False' }), buildPod({ restartCount: 4, since: 't1' })]],
     ['an eviction', [buildPod(), buildPod({ ready: 'False', phase: 'Failed' })]],
-    ['a node that is lost', [buildPod(), buildPod({ node: 'False' })]],
+    ['a lost node', [buildPod(), buildPod({ node: 'False' })]],
   ])('does not blame the canary for %s', (_, polls) =>
     expect(describePodFailures(recordCanaryPodPolls(polls))).toBeNull(),
   );

@@ -103,7 +103,7 @@ test.each([
   ['three workers', (scrape: number) => [900, 300, 600][(scrape * scrape + (scrape >> 2)) % 3] ?? 0, true],
   ['one process', () => 900, false],
   ['one restart', (scrape: number) => (scrape < 30 ? 900 : -290), false],
-  ['two Prometheus replicas in turns', (scrape: number) => 900 - 25 * (scrape % 2), false],
+  ['two Prometheus replicas that respond in turn', (scrape: number) => 900 - 25 * (scrape % 2), false],
 ])('warns only about counters from several workers, given a metrics port with %s', (_, offset, expectsWarning) => {
   const points = Array.from({ length: 60 }, (_, scrape) => [scrape * 15_000, offset(scrape) + 10 * scrape] as const);
   const history = {

@@ -42,7 +42,7 @@ describe('shortenQueryRanges', () => {
 
   test.each([
     ['is within the rollout', `rate(${WORKLOAD_SELECTOR}[30s])`],
-    ['is the window', `rate(${WORKLOAD_SELECTOR}[{{window}}])`],
+    ['is {{window}}', `rate(${WORKLOAD_SELECTOR}[{{window}}])`],
     ['is subtracted from another range', `rate(${WORKLOAD_SELECTOR}[1m]) - rate(${WORKLOAD_SELECTOR}[30m])`],
     ['divides another range', `rate(${WORKLOAD_SELECTOR}[1m]) / rate(${WORKLOAD_SELECTOR}[30m])`],
     ['has an offset', `rate(${WORKLOAD_SELECTOR}[5m] offset 1m)`],
@@ -104,7 +104,7 @@ describe('analysis of a value from a shortened range', () => {
   test.each<[string, RangeValues, string]>([
     ['passes a good canary after a bad one', [0.9, 0.1], 'pass'],
     ['fails a bad canary after a good one', [0.2, 0.9], 'failed'],
-    ['is missing where only the earlier canary has data', [0.1, null], 'pending'],
+    ['stays pending if only the earlier canary has data', [0.1, null], 'pending'],
   ])('analysis with a shortened range %s', (_does, canary, verdict) =>
     expect(getVerdictKind(rolloutWithMax, canary, [0.1])).toBe(verdict),
   );
@@ -120,9 +120,9 @@ describe('analysis of a value from a shortened range', () => {
   });
 
   test.each<[string, RangeValues, string]>([
-    ['passes an updated stable that mends the old one', [0.9, 0.1], 'pass'],
+    ['passes an updated stable that fixes the old version', [0.9, 0.1], 'pass'],
     ['fails an updated stable that is as bad as the old one', [0.9, 0.9], 'failed'],
-    ['does not hold the first seconds of the updated stable to a limit for minutes', [0.2, 0.6], 'pass'],
+    ['does not apply a threshold for minutes to the updated stable’s first seconds', [0.2, 0.6], 'pass'],
   ])('analysis with a shortened range after stable’s update %s', (_does, stable, verdict) =>
     expect(getVerdictKind(withTrafficReturningToStable(rolloutWithMax, 8_000), [0.1], stable)).toBe(verdict),
   );
@@ -143,10 +143,10 @@ describe('a total of the updated stable that is below `min`', () => {
 
   test.each<[string, string, number, RangeValues, string]>([
     ['is enough for a fifth of the traffic', `sum(rate(${WORKLOAD_SELECTOR}[5m]))`, 8_000, [50, 21], 'pass'],
-    ['is too little even for that', `sum(rate(${WORKLOAD_SELECTOR}[5m]))`, 8_000, [50, 19], 'failed'],
-    ['is too little for all traffic', `sum(rate(${WORKLOAD_SELECTOR}[5m]))`, 0, [50, 99], 'failed'],
+    ['is too low even for a fifth of the traffic', `sum(rate(${WORKLOAD_SELECTOR}[5m]))`, 8_000, [50, 19], 'failed'],
+    ['is too low for all traffic', `sum(rate(${WORKLOAD_SELECTOR}[5m]))`, 0, [50, 99], 'failed'],
     ['is enough for a fifth of the range', `sum(increase(${WORKLOAD_SELECTOR}[5m]))`, 0, [50, 21], 'pass'],
-    ['is too little even for that range', `sum(increase(${WORKLOAD_SELECTOR}[5m]))`, 0, [50, 19], 'failed'],
+    ['is too low even for a fifth of the range', `sum(increase(${WORKLOAD_SELECTOR}[5m]))`, 0, [50, 19], 'failed'],
     ['is enough for pods that are younger than the range', `sum(rate(${WORKLOAD_SELECTOR}[5m]))`, 0, [21], 'pass'],
     [
       'is enough for a fifth of the traffic in the window',
@@ -155,15 +155,15 @@ describe('a total of the updated stable that is below `min`', () => {
       [21],
       'pass',
     ],
-    ['is too little for all traffic in the window', `sum(rate(${WORKLOAD_SELECTOR}[{{window}}]))`, 0, [99], 'failed'],
+    ['is too low for all traffic in the window', `sum(rate(${WORKLOAD_SELECTOR}[{{window}}]))`, 0, [99], 'failed'],
     [
-      'is no amount, but a share',
+      'is a ratio, not a total',
       `100 * sum(rate(${WORKLOAD_SELECTOR}[5m])) / sum(rate(${WORKLOAD_SELECTOR}[5m]))`,
       8_000,
       [50, 99],
       'failed',
     ],
-    ['is no amount, but a rest', `101 - sum(rate(${WORKLOAD_SELECTOR}[5m]))`, 8_000, [50, 99], 'failed'],
+    ['is a difference, not a total', `101 - sum(rate(${WORKLOAD_SELECTOR}[5m]))`, 8_000, [50, 99], 'failed'],
   ])('prorates `min` only for totals, given an updated stable whose value %s', (_is, query, weight, stable, kind) =>
     expect(analyseUpdatedStable(query, weight, stable)).toBe(kind),
   );
@@ -189,8 +189,8 @@ describe('a canary rate below `min` while the canary is younger than the range',
   });
 
   test.each([
-    ['is too little even for that time', `sum(rate(${WORKLOAD_SELECTOR}[5m]))`, 5],
-    ['is over the window', `sum(rate(${WORKLOAD_SELECTOR}[{{window}}]))`, 99],
+    ['is too low even for the canary’s age', `sum(rate(${WORKLOAD_SELECTOR}[5m]))`, 5],
+    ['uses {{window}}', `sum(rate(${WORKLOAD_SELECTOR}[{{window}}]))`, 99],
     ['is a difference of two rates', `sum(rate(${WORKLOAD_SELECTOR}[1m])) - sum(rate(${WORKLOAD_SELECTOR}[30m]))`, 99],
   ])('fails a canary rate below `min` that %s', (_, query, value) =>
     expect(getFirstMetricState(recordCanaryValue(query, value)).verdict.kind).toBe('failed'),

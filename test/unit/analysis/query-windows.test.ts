@@ -24,13 +24,13 @@ const buildPlanWithScrapeInterval = (scrapeSeconds: number, intervalMs: number, 
 
 describe('classifyQueryLookback', () => {
   test.each([
-    ['the newest points', INSTANT_QUERY, 'nothing'],
-    ['the window', WINDOW_QUERY, 'window'],
-    ['the window in steps', 'max_over_time(up[{{ window }}:5s])', 'window'],
-    ['a range of its own', 'rate(slow_total[5m])', 'range'],
-    ['a range beside the window', 'rate(a[{{window}}]) / rate(b[5m])', 'range'],
-    ['points of another time', 'up offset 5m', 'range'],
-    ['brackets in a text', "up{path=\"[a-z]\", name=~'x[0-9]\\'[', zone=`[`}", 'nothing'],
+    ['no range', INSTANT_QUERY, 'nothing'],
+    ['{{window}}', WINDOW_QUERY, 'window'],
+    ['a subquery over {{window}}', 'max_over_time(up[{{ window }}:5s])', 'window'],
+    ['a fixed range', 'rate(slow_total[5m])', 'range'],
+    ['both a fixed range and {{window}}', 'rate(a[{{window}}]) / rate(b[5m])', 'range'],
+    ['an offset', 'up offset 5m', 'range'],
+    ['brackets in a string', "up{path=\"[a-z]\", name=~'x[0-9]\\'[', zone=`[`}", 'nothing'],
     ['brackets in a comment', 'up # as in rate(up[5m])', 'nothing'],
   ])('classifies the lookback of a query with %s', (_, query, lookback) => {
     expect(classifyQueryLookback(query)).toBe(lookback);
@@ -94,15 +94,15 @@ describe('computeMinStepDuration', () => {
 
   test.each([
     ['for its interval', [COUNTED_ERROR_METRIC, { ...P99_THRESHOLD_METRIC, query: WINDOW_QUERY }], 60_000, 60_000],
-    ['until a counted metric was scraped', [COUNTED_ERROR_METRIC], 10_000, 15_000],
+    ['until a counter has been scraped', [COUNTED_ERROR_METRIC], 10_000, 15_000],
     [
-      'until a measured one can be asked',
+      'until a `query` metric has enough data for its window',
       [COUNTED_ERROR_METRIC, { ...P99_THRESHOLD_METRIC, query: WINDOW_QUERY }],
       10_000,
       31_000,
     ],
     [
-      'no longer for one that never decides',
+      'no longer than its interval for a dry-run metric',
       [{ ...P99_THRESHOLD_METRIC, query: WINDOW_QUERY, dryRun: true }],
       10_000,
       10_000,

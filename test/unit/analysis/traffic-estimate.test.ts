@@ -62,10 +62,10 @@ describe('traffic that is too low for `min-requests`', () => {
   });
 
   test.each([
-    ['there is enough', buildHistory(100), buildStepSettings()],
-    ['fewer are asked for', buildHistory(12), buildStepSettings(3)],
-    ['the past is too short to tell', buildHistory(12, 1), buildStepSettings()],
-    ['there is no past', null, buildStepSettings()],
+    ['there is enough traffic', buildHistory(100), buildStepSettings()],
+    ['a step requires fewer requests', buildHistory(12), buildStepSettings(3)],
+    ['the history is too short', buildHistory(12, 1), buildStepSettings()],
+    ['there is no history', null, buildStepSettings()],
   ])('does not warn about low traffic if %s', (_, sample, settings) => {
     expect(checkTrafficIsSufficient('metric "errors"', sample, settings)).toBeNull();
   });

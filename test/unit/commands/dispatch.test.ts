@@ -109,7 +109,7 @@ describe('native pre-flight checks for a Deployment that a Flagger Canary target
 
   test.each([
     [
-      'is skipped when Flagger keeps it at zero',
+      'is skipped when Flagger keeps the Deployment at zero replicas',
       [buildFlaggerCanary('Succeeded'), buildDeployment('checkout', 0), primary],
       false,
     ],

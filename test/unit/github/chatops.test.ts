@@ -305,12 +305,12 @@ describe('findCommentRolloutMismatch', () => {
       /pull request acme\/shop#8/,
     ],
     ['of another repository', { plan: buildTestPlan({ run: { ...run, repository: 'acme/cart' } }) }, /acme\/cart#7/],
-    ['of no repository', { plan: buildTestPlan({ run: { ...run, repository: null } }) }, /only comments there/],
-    ['of no pull request', { plan: buildTestPlan({ run: { ...run, pullRequest: null } }) }, /has no pull request/],
+    ['without a repository', { plan: buildTestPlan({ run: { ...run, repository: null } }) }, /only comments there/],
+    ['without a pull request', { plan: buildTestPlan({ run: { ...run, pullRequest: null } }) }, /has no pull request/],
     ['that began later', { startedAt: COMMENT_CREATED_AT + 1 }, /older than the rollout/],
     ['that began in the same second', { startedAt: COMMENT_CREATED_AT }, /older than the rollout/],
-    ['that has acted on it', { asked: [recordedCommand] }, /already processed/],
-    ['that has refused it', { asked: [{ ...recordedCommand, refused: 'no' }] }, /already processed/],
+    ['that has already processed it', { asked: [recordedCommand] }, /already processed/],
+    ['that has already refused it', { asked: [{ ...recordedCommand, refused: 'no' }] }, /already processed/],
   ])('does not match a verified comment to a rollout %s', (_, changes, pattern) => {
     expect(findCommentRolloutMismatch(verifiedComment, { ...rollout, ...changes })).toMatch(pattern);
   });

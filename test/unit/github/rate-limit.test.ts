@@ -16,10 +16,10 @@ const buildRateLimitHeaders = (remaining: number): Readonly<Record<string, strin
 
 test.each([
   ["the reset time on GitHub's clock", buildRateLimitHeaders(0), true, 601],
-  ['the reset time after the last request that succeeds', buildRateLimitHeaders(0), false, 601],
+  ['the reset time after a successful request that used up the limit', buildRateLimitHeaders(0), false, 601],
   ['`retry-after` while requests remain', { ...buildRateLimitHeaders(500), 'retry-after': '30' }, true, 30],
-  ['the later of both', { ...buildRateLimitHeaders(0), 'retry-after': '30' }, true, 601],
-  ['a minute without either', buildRateLimitHeaders(500), true, 60],
+  ['the later of `retry-after` and the reset time', { ...buildRateLimitHeaders(0), 'retry-after': '30' }, true, 601],
+  ['a minute if there is no `retry-after` and requests remain', buildRateLimitHeaders(500), true, 60],
   ['a minute when the headers are not numbers', { 'retry-after': 'soon' }, true, 60],
   ['an hour at most', { 'retry-after': '999999' }, true, 3_601],
   ['nothing while requests remain', buildRateLimitHeaders(1), false, null],

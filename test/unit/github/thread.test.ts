@@ -229,10 +229,10 @@ describe('the reply to a comment command', () => {
   test.each([
     ['a bot', (github: MockGitHub) => buildCommentRunContext(postUserComment(github, '/canary abort', 'helper[bot]'))],
     [
-      'a deletion',
+      'a deleted comment',
       (github: MockGitHub) => buildCommentRunContext(postUserComment(github, '/canary abort'), { action: 'deleted' }),
     ],
-    ['a job', () => buildTestRunContext({ event: 'workflow_dispatch' })],
+    ['a command from a workflow job', () => buildTestRunContext({ event: 'workflow_dispatch' })],
   ] as const)('sends no reaction or reply to %s', async (_, buildContext) => {
     const { thread } = openTestThread(buildContext(sandbox.github));
     thread.seen();

@@ -81,18 +81,18 @@ describe('GitHub API errors', () => {
       'rate limit is reached (429, slow down)',
     ],
     [
-      '403 of the secondary limit',
+      '403 from the secondary rate limit',
       { status: 403, body: { message: 'You have exceeded a secondary rate limit' } },
       'rate limit is reached (403',
     ],
     ['500', { status: 500, body: { message: 'oops' } }, 'returned 500 (oops)'],
     [
-      'an answer that is not JSON',
+      'a body that is not JSON',
       { status: 502, headers: { 'content-type': 'text/html' }, body: '<h1>' },
       'returned 502',
     ],
-    ['no answer', { status: 200, hang: true }, 'is unreachable (no response within 0.3s)'],
-    ['JSON of another shape', { status: 200, body: { unexpected: true } }, null],
+    ['a timeout', { status: 200, hang: true }, 'is unreachable (no response within 0.3s)'],
+    ['JSON with an unexpected shape', { status: 200, body: { unexpected: true } }, null],
   ] as const)(
     "each reporter warns at most once, and does not throw, if GitHub's response is: %s",
     async (_, response, expectedText) => {
@@ -142,8 +142,8 @@ describe('GitHub API errors', () => {
   });
 
   test.each([
-    ['a comment that met a server error is not sent again, since it may stand there', 'issues/{sha}/comments', 1],
-    ['a status that met a server error is sent again, since only the last one counts', 'statuses/{sha}', 2],
+    ['a comment is not sent again, because it may have been created', 'issues/{sha}/comments', 1],
+    ['a commit status is sent again, because only the last one counts', 'statuses/{sha}', 2],
   ])('retry after a GitHub 500: %s', async (_, route, calls) => {
     const server = await startScriptedGitHub(() => ({ status: 500 }));
     servers.push(server);

@@ -146,12 +146,16 @@ describe('a dispatched workflow run', () => {
 describe('a workflow that cannot be dispatched', () => {
   const refusals: readonly (readonly [what: string, options: GitHubOptions, words: RegExp])[] = [
     [
-      'without the right',
+      'without the permission',
       { workflows: [{ file: 'smoke.yml', text: SMOKE_WORKFLOW }], lacks: ['actions'] },
       /`permissions: actions: write`/,
     ],
-    ['that is not there', { workflows: [] }, /404/],
-    ['without the trigger', { workflows: [{ file: 'smoke.yml', text: 'on: push' }] }, /'workflow_dispatch' trigger/],
+    ['that does not exist', { workflows: [] }, /404/],
+    [
+      'without the `workflow_dispatch` trigger',
+      { workflows: [{ file: 'smoke.yml', text: 'on: push' }] },
+      /'workflow_dispatch' trigger/,
+    ],
   ];
 
   test.each(refusals)(

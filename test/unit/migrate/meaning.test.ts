@@ -47,11 +47,26 @@ const CANARY_GAUGE_QUERY = 'max(queue{service="web-next"})';
 
 describe("Argo's failureLimit", () => {
   test.each([
-    ['in the background they count over the release', BACKGROUND_ANALYSIS, { failureLimit: 3 }, { 'failed-checks': 4 }],
-    ['in a step they count in that step', STEP_ANALYSIS, { failureLimit: 3, count: 5 }, { 'failure-limit': 3 }],
-    ['-1 waits for an hour', STEP_ANALYSIS, { failureLimit: -1, consecutiveSuccessLimit: 3 }, { 'failed-checks': 60 }],
     [
-      '-1 with a count waits while the successes still fit',
+      'background analysis counts failures across the release',
+      BACKGROUND_ANALYSIS,
+      { failureLimit: 3 },
+      { 'failed-checks': 4 },
+    ],
+    [
+      'a step analysis counts failures within the step',
+      STEP_ANALYSIS,
+      { failureLimit: 3, count: 5 },
+      { 'failure-limit': 3 },
+    ],
+    [
+      '-1 tolerates failures for an hour',
+      STEP_ANALYSIS,
+      { failureLimit: -1, consecutiveSuccessLimit: 3 },
+      { 'failed-checks': 60 },
+    ],
+    [
+      '-1 with `count` tolerates failures while the required successes still fit',
       STEP_ANALYSIS,
       { failureLimit: -1, consecutiveSuccessLimit: 3, count: 10 },
       { 'failed-checks': 8 },

@@ -106,22 +106,22 @@ describe('migrating an Argo Rollout', () => {
 
   test.each([
     [
-      'adds pauses up, and passes what nothing holds',
+      'adds up pauses, and skips weights that have no pause',
       [buildWeightStep(5), buildWeightStep(10), timedPause, timedPause, buildWeightStep(100)],
       { weights: '10', interval: '4m' },
     ],
     [
-      'keeps the approval of a weight that falls',
+      'keeps the approval of a step that lowers the weight',
       [buildWeightStep(50), timedPause, buildWeightStep(20), manualPause],
       { steps: [{ weight: 50, approval: true }] },
     ],
     [
-      'lets testers look first',
+      'turns a header route into a preview',
       [headerRouteStep, manualPause, buildWeightStep(20), timedPause],
       { preview: 'header x-try=yes', steps: [{ weight: 0, approval: true }, { weight: 20 }] },
     ],
     [
-      'keeps an approval where no weight is held',
+      'keeps an approval even if no weight has a pause',
       [headerRouteStep, manualPause, buildWeightStep(100)],
       { steps: [{ weight: 0, approval: true }, { weight: 10 }] },
     ],
@@ -201,8 +201,8 @@ describe('migration source files', () => {
 
   test.each([
     ['a List in JSON', JSON.stringify({ kind: 'List', items: [buildFlaggerCanaryFixture({})] })],
-    ['lines of Windows', `---\n${stringify(buildFlaggerCanaryFixture({}))}---\n`.replaceAll('\n', '\r\n')],
-    ['a broken document beside it', `a: [\n--- # next\n${stringify(buildFlaggerCanaryFixture({}))}`],
+    ['Windows line endings', `---\n${stringify(buildFlaggerCanaryFixture({}))}---\n`.replaceAll('\n', '\r\n')],
+    ['an invalid document next to it', `a: [\n--- # next\n${stringify(buildFlaggerCanaryFixture({}))}`],
   ])('reads a Canary from a file with %s', (_, text) =>
     expect(getMigratedConfig(migrateFromYaml(text)).deployment).toBe('web'),
   );

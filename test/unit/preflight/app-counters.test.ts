@@ -35,12 +35,12 @@ describe('discoverAppCounters', () => {
   });
 
   test.each([
-    ['calls to others', 'http_client_requests_seconds_count', { status: '200' }],
-    ['scrapes', 'promhttp_metric_handler_requests_total', { code: '200' }],
-    ['failures alone', 'http_responses_total', { code: '500' }],
-    ['no status', 'http_requests_total', { shard: '200' }],
-    ['under a name that would change a query', 'requests_total"} or x{a="_total', { code: '200' }],
-    ['under such a label', 'requests_total', { 'code"}': '200' }],
+    ['outgoing requests', 'http_client_requests_seconds_count', { status: '200' }],
+    ['scrape requests', 'promhttp_metric_handler_requests_total', { code: '200' }],
+    ['only failures', 'http_responses_total', { code: '500' }],
+    ['no status label', 'http_requests_total', { shard: '200' }],
+    ['a metric name that would inject PromQL', 'requests_total"} or x{a="_total', { code: '200' }],
+    ['a label name that would inject PromQL', 'requests_total', { 'code"}': '200' }],
   ])('ignores an unsuitable counter: %s', async (_, name, labels) => {
     expect(await discoverFromSeries([name, labels])).toEqual([]);
   });

@@ -50,10 +50,10 @@ test('retries for new pods without metrics until they must have been scraped', a
 
 test.each([
   ['the pods are old', [buildNoDataFinding('perhaps')], 600_000],
-  ['their age is not known', [buildNoDataFinding('perhaps')], null],
-  ['time does not mend it', [buildNoDataFinding()], 10_000],
-  ['something else is wrong too', [buildNoDataFinding('soon'), buildNoDataFinding()], 10_000],
-  ['nothing is wrong', [], 10_000],
+  ['the pods’ age is unknown', [buildNoDataFinding('perhaps')], null],
+  ['waiting cannot fix the finding', [buildNoDataFinding()], 10_000],
+  ['there is also a finding that waiting cannot fix', [buildNoDataFinding('soon'), buildNoDataFinding()], 10_000],
+  ['there are no findings', [], 10_000],
 ])('does not wait for a scrape if %s', async (_, findings, podAgeMs) => {
   expect(await runRetryUntilScraped(() => findings, podAgeMs)).toMatchObject({
     waited: 0,

@@ -48,7 +48,7 @@ const startingDeployment = buildHealthyDeployment({ status: { readyReplicas: 2, 
 const readyObjects = [buildHealthyDeployment(), STABLE_SERVICE];
 
 test.each<[string, readonly KubeObject[]]>([
-  ['pods of stable that are starting', [startingDeployment, STABLE_SERVICE]],
+  ['stable pods that are starting', [startingDeployment, STABLE_SERVICE]],
   [
     'a canary Service that is being deleted',
     [...readyObjects, withDeletionTimestamp(buildClusterIpService('checkout-canary', { app: 'x' }))],

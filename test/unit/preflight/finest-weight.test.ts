@@ -72,9 +72,9 @@ describe('weights in tenths of a percent on an NGINX Ingress', () => {
   });
 
   test.each([
-    ['the version is older', { objects: [buildIngressClass('1.6.4')] }, /1\.6\.4/],
-    ['the IngressClass may not be read', { forbidden: true }, /Ingress shop\/checkout/],
-    ['there is none', {}, /Ingress shop\/checkout/],
+    ['the controller’s version is too old', { objects: [buildIngressClass('1.6.4')] }, /1\.6\.4/],
+    ['reading the IngressClass is forbidden', { forbidden: true }, /Ingress shop\/checkout/],
+    ['there is no IngressClass', {}, /Ingress shop\/checkout/],
   ])('rounds weights to whole percents, with a warning, if %s', async (_name, options, reason) => {
     const { granularity, findings } = await resolveNginxGranularity([50, 500, 1250], options);
 

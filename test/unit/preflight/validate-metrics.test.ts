@@ -101,10 +101,10 @@ describe('validateMetrics', () => {
   });
 
   test.each([
-    ['those that some requests of stable exceed', { 0.1: 900, 0.5: 999, 1: 1_000, Infinity: 1_000 }, [0.1, 0.5]],
-    ['the lowest where stable is faster than all', { 0.1: 1_000, 0.5: 1_000, Infinity: 1_000 }, [0.1]],
-    ['the highest where stable is slower than all', { 0.1: 0, 0.5: 100, Infinity: 1_000 }, [0.5]],
-    ['the lowest where stable had no request yet', { 0.1: 0, 0.5: 0, Infinity: 0 }, [0.1]],
+    ['those that some of stable’s requests exceed', { 0.1: 900, 0.5: 999, 1: 1_000, Infinity: 1_000 }, [0.1, 0.5]],
+    ['the lowest if stable is faster than all bounds', { 0.1: 1_000, 0.5: 1_000, Infinity: 1_000 }, [0.1]],
+    ['the highest if stable is slower than all bounds', { 0.1: 0, 0.5: 100, Infinity: 1_000 }, [0.5]],
+    ['the lowest if stable has had no requests', { 0.1: 0, 0.5: 0, Infinity: 0 }, [0.1]],
   ])('without history, chooses as latency bounds %s', async (_, countsByBound, bounds) => {
     expect(await getCalibratedBounds(countsByBound)).toEqual(bounds);
   });
@@ -145,9 +145,9 @@ describe('validateMetrics', () => {
   });
 
   test.each([
-    ['few requests tell nothing', buildCounterHistory([0, 20, 40], [0, 20, 40])],
-    ['a stable that often fails is as it is', buildCounterHistory([0, 500, 1_000], [0, 400, 800])],
-    ['a stable without traffic has not failed', buildCounterHistory([7, 8, 9], [7, 7, 7])],
+    ['there are too few requests', buildCounterHistory([0, 20, 40], [0, 20, 40])],
+    ['stable fails often, but not always', buildCounterHistory([0, 500, 1_000], [0, 400, 800])],
+    ['stable has almost no traffic, and no new failures', buildCounterHistory([7, 8, 9], [7, 7, 7])],
   ])('does not report `counter-all-failures`, because %s', async (_, history) => {
     expect(await listFindingLines({ history: [history] })).toEqual([]);
   });

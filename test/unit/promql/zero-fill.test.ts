@@ -16,12 +16,12 @@ const sampleQuery = async (metricsText: string, query = ERROR_RATE_QUERY) => {
 
 describe('the error rate of a version without failures', () => {
   test.each([
-    ['as usual', ERROR_RATE_QUERY, 0],
-    ['of successes', '1 - sum(r{code=~"5.."}) / sum(r)', 1],
-    ['by what went not well', '100 * (sum(r{code!~"[23].."}) / sum(r))', 0],
-    ['by one success alone', 'sum(r{code!="200"}) / sum(r)', 0],
-    ['as a rate alone', 'sum(r{code=~"5..|4.."})', 0],
-    ['by labels', 'sum by (pod) (r{code="500"}) / sum by (pod) (r)', 0],
+    ['an error ratio', ERROR_RATE_QUERY, 0],
+    ['a success ratio derived from errors', '1 - sum(r{code=~"5.."}) / sum(r)', 1],
+    ['a negated regex for success codes', '100 * (sum(r{code!~"[23].."}) / sum(r))', 0],
+    ['a negated match for one success code', 'sum(r{code!="200"}) / sum(r)', 0],
+    ['a plain error sum', 'sum(r{code=~"5..|4.."})', 0],
+    ['a ratio grouped by pod', 'sum by (pod) (r{code="500"}) / sum by (pod) (r)', 0],
   ])('treats a missing error series as zero failures if the version has requests: %s', async (_, query, value) => {
     expect(await sampleQuery(formatSeries('code="200"'), query)).toMatchObject({
       kind: 'value',
@@ -31,9 +31,9 @@ describe('the error rate of a version without failures', () => {
   });
 
   test.each([
-    ['it has no series at all', 'other{pod="c-1"} 1\n'],
-    ['it has no such label', formatSeries('status="200"')],
-    ['it was never asked', formatSeries('code="200"', 0)],
+    ['the version has no series', 'other{pod="c-1"} 1\n'],
+    ['its series lack the status label', formatSeries('status="200"')],
+    ['it has had no requests', formatSeries('code="200"', 0)],
   ])("reports no data for a version's error rate if %s", async (_, metricsText) => {
     expect(await sampleQuery(metricsText)).toMatchObject({ kind: 'no-data' });
   });
@@ -80,18 +80,18 @@ describe('the success rate of a version without successes', () => {
   );
 
   test.each([
-    ['it has no such label', formatSeries('status="500"'), SUCCESS_RATE_QUERY],
-    ['it was never asked', formatSeries('code="500"', 0), SUCCESS_RATE_QUERY],
-    ['the query is no share', formatSeries('code="500"'), 'sum(r{code="200"}) + sum(r)'],
-    ['a bucket is lacking', formatSeries('le="1"'), 'sum(r{le="0.5"}) / sum(r)'],
+    ['its series lack the status label', formatSeries('status="500"'), SUCCESS_RATE_QUERY],
+    ['it has had no requests', formatSeries('code="500"', 0), SUCCESS_RATE_QUERY],
+    ['the query is not a ratio', formatSeries('code="500"'), 'sum(r{code="200"}) + sum(r)'],
+    ['a histogram bucket is missing', formatSeries('le="1"'), 'sum(r{le="0.5"}) / sum(r)'],
   ])("reports no data for a version's success rate if %s", async (_, metricsText, query) => {
     expect(await sampleQueryFailingAtZero(metricsText, query)).toMatchObject({ kind: 'no-data' });
   });
 
   test.each([
-    ['with the allowance for a failing stable', SUCCESS_RATE_QUERY, 0.99, 'failing-stable'],
-    ['for good where 0 could pass', SUCCESS_RATE_QUERY, null, undefined],
-    ['for good where the query is no share', 'sum(r{code="200"}) + sum(r)', 0.99, undefined],
+    ['offers `allow: failing-stable`', SUCCESS_RATE_QUERY, 0.99, 'failing-stable'],
+    ['offers no `allow` if 0 could pass', SUCCESS_RATE_QUERY, null, undefined],
+    ['offers no `allow` if the query is not a ratio', 'sum(r{code="200"}) + sum(r)', 0.99, undefined],
   ])('rejects the release if stable has no success series: %s', async (_, query, min, allow) => {
     const { source } = createInMemoryPrometheus(buildSamplesFromExposition(formatSeries('code="500"')));
     const { findings } = await source.check(

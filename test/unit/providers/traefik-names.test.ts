@@ -46,7 +46,7 @@ test("matches stable by the IngressRoute's name while it is the only Service, an
 
 test.each([
   ['another Service', [{ name: 'search', port: 80 }]],
-  ['a TraefikService of the name', [{ ...checkout, kind: 'TraefikService' }]],
+  ['a TraefikService with the same name', [{ ...checkout, kind: 'TraefikService' }]],
   ['several Services, which have their own names', [checkout, { name: 'search', port: 80 }]],
 ])('does not count an IngressRoute rule to %s as stable', (_name, services) => {
   const otherRule = { match: 'Host(`bar.com`)', services: [checkout] };

@@ -194,12 +194,12 @@ describe('ALB settings that apply only while an action has one target group', ()
 
   test.each([
     [
-      'the Service has another than the Ingress',
+      'the Service sets a different type',
       buildAuthAnnotations(),
       buildAuthAnnotations({ [`${PREFIX}auth-type`]: 'cognito' }),
       /change how users authenticate/,
     ],
-    ['the Service is without that of the Ingress', buildAuthAnnotations(), NO_AUTH, /from everyone/],
+    ['the Service turns it off', buildAuthAnnotations(), NO_AUTH, /from everyone/],
   ])(
     "rejects Service authentication that conflicts with the Ingress's: %s",
     (_name, ingressAnnotations, serviceAnnotations, message) => {
@@ -243,7 +243,7 @@ describe('ALB settings that apply only while an action has one target group', ()
   test.each([
     ['a login on the Ingress', buildAuthAnnotations(), {}],
     [
-      'the same on both, one of them with what is the default',
+      'the same on both, with a default spelled out on one',
       buildAuthAnnotations(),
       buildAuthAnnotations({ [`${PREFIX}auth-scope`]: 'openid' }),
     ],

@@ -101,7 +101,7 @@ const buildSnapshotWithService = (object: KubeObject) =>
 const invalidRouteCases: RouterFixture['broken'] = [
   buildInvalidRouteCase('an Ingress that does not exist', createClusterSnapshot([]), 'route-missing'),
   buildInvalidRouteCase(
-    'an Ingress that leads elsewhere',
+    'an Ingress that routes to another Service',
     buildIngressSnapshot(
       buildIngressWithActions({ search: toJson(buildForwardAction([buildServiceGroup('search')])) }),
     ),
@@ -117,7 +117,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /spec\.rules\[0\]\.http\.paths\[1\].*Service checkout/,
   ),
   buildInvalidRouteCase(
-    'an action beside a path without one',
+    'a path with an action and a backend without one',
     buildIngressSnapshot({
       ...buildIngressWithActions({ main: toJson(buildForwardAction([buildServiceGroup('checkout')])) }),
       spec: {
@@ -129,13 +129,13 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /spec\.defaultBackend.*Service checkout/,
   ),
   buildInvalidRouteCase(
-    'an annotation that is no JSON',
+    'an annotation that is not JSON',
     buildIngressSnapshot(buildIngressWithActions({ main: '{"type":"forward",' })),
     'route-unreadable',
     /actions\.main.*JSON/,
   ),
   buildInvalidRouteCase(
-    'an action whose target groups are no list',
+    'an action whose target groups are not a list',
     buildIngressSnapshot(
       buildIngressWithActions({
         main: toJson({ type: 'forward', forwardConfig: { targetGroups: buildServiceGroup('checkout') } }),
@@ -145,7 +145,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /forwardConfig\.targetGroups/,
   ),
   buildInvalidRouteCase(
-    'an annotation of a monstrous length',
+    'an oversized annotation',
     buildIngressSnapshot(
       buildIngressWithActions({
         main: `${toJson(buildForwardAction([buildServiceGroup('checkout')]))}${' '.repeat(10_000)}`,
@@ -155,7 +155,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /actions\.main.*10000/,
   ),
   buildInvalidRouteCase(
-    'a weight that is a text',
+    'a weight that is a string',
     buildIngressSnapshot(
       buildIngressWithActions({
         main: toJson(buildForwardAction([{ ...buildServiceGroup('checkout'), weight: '100' }])),
@@ -165,7 +165,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /weights/,
   ),
   buildInvalidRouteCase(
-    'a member in two spellings',
+    'a field in two spellings',
     buildIngressSnapshot(
       buildIngressWithActions({
         main: toJson(buildForwardAction([{ ...buildServiceGroup('checkout', 1), Weight: 2 }])),
@@ -185,7 +185,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /actions\.main.*Service checkout.*0/,
   ),
   buildInvalidRouteCase(
-    'an action that names the canary already',
+    'an action that already has the canary backend',
     buildIngressSnapshot(
       buildIngressWithActions({
         main: toJson(buildForwardAction([buildServiceGroup('checkout', 90), buildServiceGroup('checkout-canary', 10)])),
@@ -195,7 +195,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /Service checkout-canary/,
   ),
   buildInvalidRouteCase(
-    'an action without a place for one more target group',
+    'an action with no room for another target group',
     buildIngressSnapshot(
       buildIngressWithActions({
         main: toJson(

@@ -242,7 +242,7 @@ describe('ALB pre-flight findings', () => {
     ['the target type instance', { type: 'NodePort' }, { 'alb.ingress.kubernetes.io/target-type': 'instance' }, {}, 1],
     ['the target type ip', { type: 'NodePort' }, { 'alb.ingress.kubernetes.io/target-type': 'ip' }, {}, 0],
     [
-      'the target type of the Service, which outranks it',
+      'the Service’s target type, which overrides the Ingress’s',
       { type: 'LoadBalancer' },
       { 'alb.ingress.kubernetes.io/target-type': 'ip' },
       { 'alb.ingress.kubernetes.io/target-type': 'instance' },

@@ -84,8 +84,8 @@ describe('malformed weight annotations of ALB and Skipper', () => {
   });
 
   test.each([
-    ['nothing', ''],
-    ['no JSON', '{"checkout": 1,}'],
+    ['an empty string', ''],
+    ['invalid JSON', '{"checkout": 1,}'],
     ['null', 'null'],
     ['a list', '[1]'],
     ['a number', '1e308'],

@@ -110,25 +110,30 @@ const httpArbitrary = fc
 const invalidRouteCases: RouterFixture['broken'] = [
   buildInvalidRouteCase('a route that does not exist', createClusterSnapshot([]), 'route-missing'),
   buildInvalidRouteCase(
-    'a route that leads elsewhere',
+    'a route that routes to another Service',
     buildAcceptedSnapshot([buildHttpRule(0, [buildBackend('search')])]),
     'route-no-stable-backend',
   ),
   buildInvalidRouteCase(
-    'a route whose rules are no list',
+    'a route whose rules are not a list',
     buildAcceptedSnapshot('x'),
     'route-unreadable',
     /spec\.http is/,
   ),
-  buildInvalidRouteCase('a rule that is none', buildAcceptedSnapshot([7]), 'route-unreadable', /spec\.http\[0\].*rule/),
   buildInvalidRouteCase(
-    'a rule whose backends are no list',
+    'a rule that is not an object',
+    buildAcceptedSnapshot([7]),
+    'route-unreadable',
+    /spec\.http\[0\].*rule/,
+  ),
+  buildInvalidRouteCase(
+    'a rule whose backends are not a list',
     buildAcceptedSnapshot([buildHttpRule(0, {})]),
     'route-unreadable',
     /spec\.http\[0\]\.backends/,
   ),
   buildInvalidRouteCase(
-    'a rule whose upstreams are no list',
+    'a rule whose upstreams are not a list',
     buildAcceptedSnapshot([buildHttpRule(0, [], { upstreams: [{}] })]),
     'route-unreadable',
     /spec\.http\[0\]\.upstreams/,
@@ -140,7 +145,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /spec\.http\[0\]\.backend .*`backends`/,
   ),
   buildInvalidRouteCase(
-    'a weight that is no whole number',
+    'a weight that is not an integer',
     buildAcceptedSnapshot([buildHttpRule(0, [buildBackend('checkout', 0.5)])]),
     'route-unreadable',
     /integer/,
@@ -157,13 +162,13 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /Service checkout.*0/,
   ),
   buildInvalidRouteCase(
-    'a route that names the canary already',
+    'a route that already has the canary backend',
     buildAcceptedSnapshot([buildHttpRule(0, [buildBackend('checkout'), buildBackend('checkout-canary')])]),
     'route-canary-backend-exists',
     /Service checkout-canary/,
   ),
   buildInvalidRouteCase(
-    'a route that the controller refuses',
+    'a route that the controller rejects',
     buildRoutesSnapshot(
       withStatusCondition(buildApisixRoute([buildHttpRule(0, [buildBackend('checkout')])]), {
         status: 'False',
@@ -268,7 +273,7 @@ defineRouterConformanceTests({
 });
 defineRouterConformanceTests(
   buildFixture(
-    'others, ports and an upstream, by the controller before version 2',
+    'other backends, ports and an upstream, with a controller before version 2',
     [
       buildHttpRule(0, [
         buildBackend('search', 3),

@@ -77,13 +77,9 @@ describe('APISIX pre-flight findings', () => {
   });
 
   test.each([
-    [
-      'a plugin of its own that splits is refused, as it takes the place of the weights',
-      { name: 'traffic-split', enable: true },
-      1,
-    ],
-    ['one that is disabled is not', { name: 'traffic-split', enable: false }, 0],
-    ['nor another', { name: 'cors', enable: true }, 0],
+    ['an enabled plugin is rejected, because it overrides the weights', { name: 'traffic-split', enable: true }, 1],
+    ['a disabled plugin is accepted', { name: 'traffic-split', enable: false }, 0],
+    ['another plugin is accepted', { name: 'cors', enable: true }, 0],
   ])('rejects only an enabled traffic-split plugin: %s', (_name, plugin, count) => {
     const findings = listFindings(buildSnapshot(buildApisixRoute({ http: [{ ...httpRules[0], plugins: [plugin] }] })));
 

@@ -205,26 +205,26 @@ const fixture: RouterFixture = {
   revert: (_object, start) => start,
   broken: [
     buildInvalidRouteCase(
-      'a router that leads elsewhere',
+      'a router that routes to another Service',
       buildSnapshot([buildMeshRoute('a', [buildWeightedTarget('search', 1)])]),
       'route-no-stable-backend',
       /Service checkout/,
     ),
     buildInvalidRouteCase(
-      'targets that are no list',
+      'targets that are not a list',
       buildSnapshot([{ name: 'a', httpRoute: { action: { weightedTargets: {} } } }]),
       'route-unreadable',
       /spec\.routes\[0\]\.httpRoute\.action\.weightedTargets/,
     ),
-    buildInvalidRouteCase('routes that are no list', buildSnapshot('x'), 'route-unreadable', /spec\.routes is/),
+    buildInvalidRouteCase('routes that are not a list', buildSnapshot('x'), 'route-unreadable', /spec\.routes is/),
     buildInvalidRouteCase(
-      'weights that cannot be multiplied',
+      'weights that cannot be scaled exactly',
       buildSnapshot([buildMeshRoute('a', [buildWeightedTarget('checkout', 50), buildWeightedTarget('search', 51)])]),
       'route-weights-inexact',
       /2.*100/,
     ),
     buildInvalidRouteCase(
-      'a canary without a node',
+      'a canary without a VirtualNode',
       createClusterSnapshot([
         {
           ref,

@@ -34,9 +34,9 @@ describe('App Mesh', () => {
   });
 
   test.each([
-    ['says nothing', {}],
+    ['is empty', {}],
     ['is about an older generation', { ...ACTIVE_STATUS, observedGeneration: 1 }],
-    ['says no', { ...ACTIVE_STATUS, conditions: [{ type: 'VirtualRouterActive', status: 'False' }] }],
+    ['is not active', { ...ACTIVE_STATUS, conditions: [{ type: 'VirtualRouterActive', status: 'False' }] }],
   ])('rejects a VirtualRouter before the first write if its status %s', (_name, status) => {
     const stable = [{ virtualNodeRef: { name: 'checkout' }, weight: 1 }];
     const listCodes = (findings: ReturnType<typeof runCheck>) => findings.map(({ code }) => code);

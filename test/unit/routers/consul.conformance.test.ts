@@ -85,7 +85,7 @@ const buildSnapshot = (splits: unknown): ClusterSnapshot => buildSplittersSnapsh
 const invalidRouteCases: RouterFixture['broken'] = [
   buildInvalidRouteCase('a splitter that does not exist', createClusterSnapshot([]), 'route-missing'),
   buildInvalidRouteCase(
-    'a splitter that leads elsewhere',
+    'a splitter that routes to another Service',
     buildSnapshot([buildConsulSplit('search', 100)]),
     'route-no-stable-backend',
     /Service checkout/,
@@ -97,13 +97,13 @@ const invalidRouteCases: RouterFixture['broken'] = [
     'route-unreadable',
   ),
   buildInvalidRouteCase(
-    'others that get something',
+    'another Service with a non-zero weight',
     buildSnapshot([buildConsulSplit('checkout', 99.5), buildConsulSplit('search', 0.5)]),
     'route-weights-inexact',
     /search.*100/,
   ),
   buildInvalidRouteCase(
-    'a splitter that names the canary already',
+    'a splitter that already has the canary backend',
     buildSnapshot([buildConsulSplit('checkout', 90), buildConsulSplit('checkout-canary', 10)]),
     'route-canary-backend-exists',
     /Service checkout-canary/,
@@ -125,7 +125,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /consul\.hashicorp\.com\/migrate-entry/,
   ),
   buildInvalidRouteCase(
-    'a splitter that Consul has not taken',
+    'a splitter that Consul has not synced',
     mapSnapshotObjects(buildSnapshot([buildConsulSplit('checkout', 100)]), (object) =>
       withSyncedCondition(object, 'False', 'ConsulAgentError', 'uses inconsistent protocols'),
     ),
@@ -193,7 +193,7 @@ const buildFixture = (title: string, splits: readonly unknown[]): RouterFixture 
 
 defineRouterConformanceTests({ ...buildFixture('one split', [buildConsulSplit('checkout', 100)]), oneBackend });
 defineRouterConformanceTests(
-  buildFixture('idle splits of others, with weights and without', [
+  buildFixture("other Services' idle splits, with and without weights", [
     buildConsulSplit('search', 0),
     buildConsulSplit('checkout', 100),
     { service: 'old' },

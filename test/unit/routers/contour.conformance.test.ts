@@ -117,41 +117,41 @@ const routesArbitrary = fc
 const invalidRouteCases: RouterFixture['broken'] = [
   buildInvalidRouteCase('a proxy that does not exist', createClusterSnapshot([]), 'route-missing'),
   buildInvalidRouteCase(
-    'a proxy that leads elsewhere',
+    'a proxy that routes to another Service',
     buildAcceptedSnapshot([{ services: [buildServiceEntry('search')] }]),
     'route-no-stable-backend',
   ),
   buildInvalidRouteCase(
-    'a proxy that includes the one that leads there',
+    'a proxy that only includes the proxy with the Service',
     buildAcceptedSnapshot([], { includes: [{ name: 'checkout-routes', namespace: 'shop' }] }),
     'route-delegates',
   ),
   buildInvalidRouteCase(
-    'a proxy whose routes are no list',
+    'a proxy whose routes are not a list',
     buildAcceptedSnapshot('x'),
     'route-unreadable',
     /spec\.routes is/,
   ),
   buildInvalidRouteCase(
-    'a route whose services are no list',
+    'a route whose services are not a list',
     buildAcceptedSnapshot([{ services: {} }]),
     'route-unreadable',
     /spec\.routes\[0\]\.services/,
   ),
   buildInvalidRouteCase(
-    'a weight that is no whole number',
+    'a weight that is not an integer',
     buildAcceptedSnapshot([{ services: [buildServiceEntry('checkout', 0.5)] }]),
     'route-unreadable',
     /integer/,
   ),
   buildInvalidRouteCase(
-    'a proxy whose stable Service has no weight beside one that has',
+    'a proxy whose stable Service has no weight, while another Service has one',
     buildAcceptedSnapshot([{ services: [buildServiceEntry('checkout'), buildServiceEntry('b', 1)] }]),
     'route-already-split',
     /Service checkout.*0/,
   ),
   buildInvalidRouteCase(
-    'a proxy that names the canary already',
+    'a proxy that already has the canary backend',
     buildAcceptedSnapshot([
       { services: [buildServiceEntry('checkout', 90), buildServiceEntry('checkout-canary', 10)] },
     ]),
@@ -159,7 +159,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /Service checkout-canary/,
   ),
   buildInvalidRouteCase(
-    'a proxy that Contour refuses',
+    'a proxy that Contour rejects',
     buildProxiesSnapshot(
       withValidStatus(buildHttpProxy([{ services: [buildServiceEntry('checkout')] }]), {
         status: 'False',
@@ -276,7 +276,7 @@ defineRouterConformanceTests({
   oneBackend,
 });
 defineRouterConformanceTests(
-  buildFixture('others, mirrors and routes without a Service', [
+  buildFixture('other Services, mirrors and routes without a Service', [
     redirect,
     {
       conditions: [{ prefix: '/api' }],

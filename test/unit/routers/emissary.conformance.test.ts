@@ -52,13 +52,13 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /Mapping shop\/checkout/,
   ),
   buildInvalidRouteCase(
-    'a Mapping that leads elsewhere',
+    'a Mapping that routes to another Service',
     buildSnapshot({ service: 'search' }),
     'route-no-stable-backend',
     /Service checkout/,
   ),
   buildInvalidRouteCase(
-    'a Mapping that leads to the Service of another namespace',
+    'a Mapping that routes to the Service of another namespace',
     buildSnapshot({ service: 'checkout.other:80' }),
     'route-no-stable-backend',
     /Service checkout/,
@@ -70,7 +70,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /Service checkout/,
   ),
   buildInvalidRouteCase(
-    'a Mapping whose service is no text',
+    'a Mapping whose service is not a string',
     buildSnapshot({ service: { name: 'checkout' } }),
     'route-unreadable',
   ),
@@ -85,7 +85,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /shop\.example\/.*Mapping beta/,
   ),
   buildInvalidRouteCase(
-    'a Mapping that Emissary does not take',
+    'a Mapping that Emissary reports as Inactive',
     buildMappingsSnapshot({
       ...buildMapping(buildMappingRef(), {}),
       status: { state: 'Inactive', reason: 'bad regex' },
@@ -158,7 +158,7 @@ defineRouterConformanceTests({
 });
 defineRouterConformanceTests({
   ...buildFixture(
-    'emissary, a Mapping of v2 among others',
+    'emissary, a v2 Mapping among other Mappings',
     buildMappingRef('checkout', 'v2'),
     buildMappingsSnapshot(
       buildMapping(buildMappingRef('checkout', 'v2'), {

@@ -92,11 +92,11 @@ describe('Emissary pre-flight findings', () => {
   });
 
   test.each([
-    ['a name of another namespace', { service: 'checkout.other' }],
+    ['a Service in another namespace', { service: 'checkout.other' }],
     ['a longer name', { service: 'checkout-v2:80' }],
     ['a redirect', { host_redirect: true }],
-    ['an address', { service: '10.0.0.1:80' }],
-    ['a bracketed address', { service: 'http://[::1]:80' }],
+    ['an IP address', { service: '10.0.0.1:80' }],
+    ['an IPv6 address', { service: 'http://[::1]:80' }],
     ['a path in the service', { service: 'http://checkout/a' }],
   ])('does not treat a Mapping with %s as a route to the Service', (_name, spec) => {
     const snapshot = buildMappingsSnapshot(buildMapping(buildMappingRef(), spec));
@@ -117,9 +117,9 @@ describe('Emissary pre-flight findings', () => {
   });
 
   test.each([
-    ['its host in the older field', { hostname: undefined, host: 'shop.example' }],
+    ['its host in the older `host` field', { hostname: undefined, host: 'shop.example' }],
     ['defaults written out', { precedence: 0, method: 'GET', headers: {}, query_parameters: {}, prefix_exact: false }],
-    ['its header as an expression', { headers: undefined, regex_headers: {} }],
+    ['`regex_headers` instead of `headers`', { headers: undefined, regex_headers: {} }],
   ])('rejects a second Mapping in the same group, with %s', (_name, spec) => {
     const other = buildMapping(buildMappingRef('beta'), { service: 'beta', ...spec });
 

@@ -97,7 +97,7 @@ describe('rewritePath, which F5 NGINX renders differently for splits than for an
       [{ path: '= /pay', splits: [{ weight: 100, action: buildRewriteAction('/v2') }, buildF5Split(0, 'search')] }],
     ],
     [
-      'a route with matches, which is written alike',
+      'a route with matches, which already uses internal locations',
       [
         {
           path: '/pay',
@@ -107,7 +107,7 @@ describe('rewritePath, which F5 NGINX renders differently for splits than for an
       ],
     ],
     [
-      'the action of others',
+      'another Service’s action',
       [{ path: '= /s', action: { proxy: { upstream: 'search', rewritePath: '/' } } }, ...singleActionRoutes],
     ],
     ['an action that only sets headers', [{ path: '/', action: { proxy: { upstream: 'main', requestHeaders: {} } } }]],
@@ -222,9 +222,9 @@ describe('other settings that F5 NGINX treats differently for splits than for an
     });
 
     test.each([
-      ['that begin otherwise', '~ ^/search', '~ ^/pay'],
-      ['beside a path that is none', '^~ /pay/cards', '~ ^/pay'],
-      ['beside an exact path', '~ ^/pay', '= /pay'],
+      ['with different prefixes', '~ ^/search', '~ ^/pay'],
+      ['next to a prefix path', '^~ /pay/cards', '~ ^/pay'],
+      ['next to an exact path', '~ ^/pay', '= /pay'],
     ])('accepts regex routes that cannot conflict, such as those %s', (_name, first, stablePath) => {
       expect(checkPathOrder(first, stablePath)).toEqual([]);
     });

@@ -156,7 +156,7 @@ const singleActionRoutes = [{ path: '/', action: buildPassAction('main') }];
 const invalidRouteCases: RouterFixture['broken'] = [
   buildInvalidRouteCase('a server that does not exist', createClusterSnapshot([]), 'route-missing'),
   buildInvalidRouteCase(
-    'a server that leads elsewhere',
+    'a server that routes to another Service',
     buildValidSnapshot(VIRTUAL_SERVER_REF, [{ path: '/', action: buildPassAction('search') }]),
     'route-no-stable-backend',
     /Service checkout/,
@@ -168,13 +168,13 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /Service checkout/,
   ),
   buildInvalidRouteCase(
-    'a server whose routes are no list',
+    'a server whose routes are not a list',
     buildValidSnapshot(VIRTUAL_SERVER_REF, {}),
     'route-unreadable',
     /spec\.routes.*list/,
   ),
   buildInvalidRouteCase(
-    'an action that is none',
+    'an action that is not an object',
     buildValidSnapshot(VIRTUAL_SERVER_REF, [{ action: 7 }]),
     'route-unreadable',
     /spec\.routes\[0\]/,
@@ -186,7 +186,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /spec\.routes\[0\]/,
   ),
   buildInvalidRouteCase(
-    'splits with others that get something',
+    'splits in which another upstream has a weight',
     buildValidSnapshot(VIRTUAL_SERVER_REF, [
       { path: '/', splits: [buildF5Split(90, 'main'), buildF5Split(10, 'search')] },
     ]),
@@ -209,7 +209,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /Service checkout.*0/,
   ),
   buildInvalidRouteCase(
-    'a server that names the canary already',
+    'a server that already has the canary backend',
     buildValidSnapshot(
       VIRTUAL_SERVER_REF,
       [{ path: '/', splits: [buildF5Split(90, 'main'), buildF5Split(10, 'next')] }],
@@ -219,7 +219,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /Service checkout-canary/,
   ),
   buildInvalidRouteCase(
-    'a server with an upstream of the name that the canary gets',
+    "a server that already has an upstream with the canary's name",
     buildValidSnapshot(VIRTUAL_SERVER_REF, singleActionRoutes, [
       ...DEFAULT_F5_UPSTREAMS,
       buildF5Upstream('main-canary', 'search'),
@@ -228,7 +228,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /spec\.upstreams.*main-canary/,
   ),
   buildInvalidRouteCase(
-    'a server whose upstream takes a part of the pods',
+    'a server whose upstream has a subselector',
     buildValidSnapshot(VIRTUAL_SERVER_REF, singleActionRoutes, [
       buildF5Upstream('main', 'checkout', { subselector: { version: 'v1' } }),
     ]),
@@ -244,7 +244,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /rewritePath.*quote/,
   ),
   buildInvalidRouteCase(
-    'a server that the controller refuses',
+    'a server that the controller rejects',
     mapSnapshotObjects(buildValidSnapshot(VIRTUAL_SERVER_REF, singleActionRoutes), (object) =>
       withStatus(object, 'Invalid', 'spec.host: Duplicate'),
     ),

@@ -97,25 +97,25 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /HTTPRoute shop\/checkout/,
   ),
   buildInvalidRouteCase(
-    'a route that leads elsewhere',
+    'a route that routes to another Service',
     buildSingleRouteSnapshot(buildGatewayRoute(buildHttpRouteRef(), [{ backendRefs: [{ name: 'search', port: 80 }] }])),
     'route-no-stable-backend',
     /Service checkout/,
   ),
   buildInvalidRouteCase(
-    'a route whose rules are no list',
+    'a route whose rules are not a list',
     buildSingleRouteSnapshot(buildGatewayRoute(buildHttpRouteRef(), [], { rules: 'x' })),
     'route-unreadable',
     /spec\.rules is/,
   ),
   buildInvalidRouteCase(
-    'a rule whose backends are no list',
+    'a rule whose backends are not a list',
     buildSingleRouteSnapshot(buildGatewayRoute(buildHttpRouteRef(), [{ backendRefs: {} }])),
     'route-unreadable',
     /spec\.rules\[0\]\.backendRefs/,
   ),
   buildInvalidRouteCase(
-    'a weight that is no whole number',
+    'a weight that is not an integer',
     buildSingleRouteSnapshot(
       buildGatewayRoute(buildHttpRouteRef(), [{ backendRefs: [{ name: 'checkout', weight: 1.5 }] }]),
     ),
@@ -138,7 +138,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /Service checkout.*0/,
   ),
   buildInvalidRouteCase(
-    'a route that names the canary already',
+    'a route that already has the canary backend',
     buildSingleRouteSnapshot(
       buildGatewayRoute(buildHttpRouteRef(), [
         {
@@ -153,7 +153,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /Service checkout-canary/,
   ),
   buildInvalidRouteCase(
-    'a rule without a place for one more backend',
+    'a rule with no room for another backend',
     buildSingleRouteSnapshot(
       buildGatewayRoute(buildHttpRouteRef(), [
         { backendRefs: [{ name: 'checkout' }, ...Array.from({ length: 15 }, (_, i) => ({ name: `b${i}` }))] },
@@ -223,7 +223,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /Argo Rollouts/,
   ),
   buildInvalidRouteCase(
-    'a route that Flagger made',
+    'a route that Flagger created',
     mapGatewayRoutes(buildSingleRouteSnapshot(buildStableOnlyRoute(buildHttpRouteRef())), (route) => ({
       ...route,
       metadata: {
@@ -360,7 +360,7 @@ for (const hasCrdDefaults of [false, true]) {
   });
   defineRouterConformanceTests(
     buildFixture(
-      'one HTTPRoute with foreign backends, ports and filters',
+      'one HTTPRoute with other backends, ports and filters',
       [{ ref: buildHttpRouteRef(), rules: sharedRules }],
       hasCrdDefaults,
     ),
@@ -383,7 +383,7 @@ defineRouterConformanceTests({
 });
 defineRouterConformanceTests({
   ...buildFixture(
-    'a TLSRoute with a foreign backend',
+    'a TLSRoute with another backend',
     [
       {
         ref: { ...buildHttpRouteRef(), kind: 'TLSRoute', plural: 'tlsroutes' },
@@ -421,7 +421,7 @@ defineRouterConformanceTests({
 });
 defineRouterConformanceTests({
   ...buildFixture(
-    'an HTTPRoute of the group of Linkerd',
+    "an HTTPRoute in Linkerd's API group",
     [{ ref: { ...buildHttpRouteRef(), apiVersion: 'policy.linkerd.io/v1beta3' }, rules: sharedRules }],
     false,
   ),

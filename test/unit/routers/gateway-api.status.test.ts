@@ -62,17 +62,17 @@ describe("weight verification by an HTTPRoute's parent statuses", () => {
       /to resolve the backends of .* \(ResolvedRefs: ResolvedRefs is False\)/,
     ],
     [
-      'rules that are left out',
+      'a PartiallyInvalid condition',
       (route: KubeObject) => withAcceptedParents(route, { PartiallyInvalid: 'True' }),
       /to accept all rules/,
     ],
     [
-      'a verdict that is not made',
+      'an Accepted condition that is Unknown',
       (route: KubeObject) => withAcceptedParents(route, { Accepted: 'Unknown' }),
       /to accept/,
     ],
     [
-      'a status of another parent only',
+      'only another parent',
       editParents((list) => list.map((parent) => ({ ...parent, parentRef: { name: 'other' } }))),
       /to report a status/,
     ],

@@ -91,14 +91,19 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /RouteTable shop\/checkout/,
   ),
   buildInvalidRouteCase(
-    'a route that leads elsewhere',
+    'a route that routes to another Service',
     buildRouteTableSnapshot([buildSingleDestinationRoute(buildKubeDestination('search'))]),
     'route-no-stable-backend',
     /Service checkout/,
   ),
-  buildInvalidRouteCase('routes that are no list', buildRouteTableSnapshot({}), 'route-unreadable', /spec\.routes is/),
   buildInvalidRouteCase(
-    'destinations that are no list',
+    'routes that are not a list',
+    buildRouteTableSnapshot({}),
+    'route-unreadable',
+    /spec\.routes is/,
+  ),
+  buildInvalidRouteCase(
+    'destinations that are not a list',
     buildRouteTableSnapshot([buildMultiDestinationRoute('x')]),
     'route-unreadable',
     /spec\.routes\[0\]\.routeAction\.multi\.destinations/,
@@ -121,13 +126,13 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /RouteTable shop\/checkout.*matcher/,
   ),
   buildInvalidRouteCase(
-    'a route that Gloo rejects, in numbers',
+    'a route that Gloo rejects with a numeric state',
     buildRouteTableSnapshot([buildSingleDestinationRoute(buildKubeDestination('checkout'))], 2),
     'route-not-accepted',
     /rejected/,
   ),
   buildInvalidRouteCase(
-    'a route that Gloo warns of',
+    'a route with a Gloo warning',
     buildRouteTableSnapshot(
       [buildSingleDestinationRoute(buildKubeDestination('checkout'))],
       'Warning',
@@ -151,7 +156,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /UpstreamGroup/,
   ),
   buildInvalidRouteCase(
-    'a route to an Upstream that somebody wrote',
+    'a route to a manually defined Upstream',
     buildRouteTableSnapshot([
       buildSingleDestinationRoute({ upstream: { name: 'my-upstream', namespace: 'gloo-system' } }),
     ]),

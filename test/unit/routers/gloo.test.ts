@@ -202,7 +202,7 @@ test('warns about the end of life of open source Gloo in every release', () => {
 
 test.each([
   [
-    'sessions',
+    'session affinity',
     { ...buildSingleDestinationRoute(buildKubeDestination('checkout')), options: { lbHash: { hashPolicies: [] } } },
     /route-pod-affinity .*lbHash/,
   ],

@@ -112,7 +112,7 @@ describe("IngressRoute settings that a second Service would change for stable's 
 
   test.each([
     ['a cookie', { sticky: { cookie: { name: 'pod' } } }, /traefik-pod-affinity .*sticky\.cookie/],
-    ['an address', { strategy: 'hrw' }, /traefik-pod-affinity .*hrw/],
+    ['client address', { strategy: 'hrw' }, /traefik-pod-affinity .*hrw/],
   ])('rejects an IngressRoute that keeps users on one pod by %s', (_name, settings, message) => {
     expect(listErrors([{ ...stableEntry, ...settings }])).toEqual(buildExpectedErrors(message));
   });
@@ -129,10 +129,14 @@ describe("IngressRoute settings that a second Service would change for stable's 
   });
 
   test.each([
-    ['the settings are the same, one as the default', [stableEntry], [{ ...stableEntry, passHostHeader: true }]],
-    ['the port is named otherwise', [stableEntry], [{ ...stableEntry, port: 'http', scheme: 'h2c' }]],
     [
-      'they are one already, because neither is alone',
+      'their settings are the same, with a default spelled out on one',
+      [stableEntry],
+      [{ ...stableEntry, passHostHeader: true }],
+    ],
+    ['they refer to the port differently', [stableEntry], [{ ...stableEntry, port: 'http', scheme: 'h2c' }]],
+    [
+      'they already share a load balancer, because both have several Services',
       [stableEntry, { name: 'search', port: 80 }],
       [
         { ...stableEntry, scheme: 'h2c' },

@@ -106,7 +106,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /VirtualService shop\/checkout/,
   ),
   buildInvalidRouteCase(
-    'a route that leads to the same name in another namespace',
+    'a route that routes to the same name in another namespace',
     buildSingleRuleSnapshot(buildIstioDestination('checkout.other.svc.cluster.local')),
     'route-no-stable-backend',
     /Service checkout/,
@@ -118,13 +118,13 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /Service checkout/,
   ),
   buildInvalidRouteCase(
-    'rules that are no list',
+    'rules that are not a list',
     buildVirtualServiceSnapshot({ http: {} }),
     'route-unreadable',
     /spec\.http is/,
   ),
   buildInvalidRouteCase(
-    'a rule that is none',
+    'a rule that is not an object',
     buildVirtualServiceSnapshot({ tcp: ['x'] }),
     'route-unreadable',
     /spec\.tcp\[0\]\.route/,
@@ -142,13 +142,13 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /spec\.http\[0\]\.route/,
   ),
   buildInvalidRouteCase(
-    'weights of 0 only',
+    'only weights of 0',
     buildSingleRuleSnapshot(buildIstioDestination('checkout', 0), buildIstioDestination('search', 0)),
     'istio-zero-weights',
     /0/,
   ),
   buildInvalidRouteCase(
-    'weights of 0 only in a rule of others',
+    "only weights of 0 in another Service's rule",
     buildVirtualServiceSnapshot({
       http: [
         { route: [buildIstioDestination('checkout')] },
@@ -159,13 +159,13 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /spec\.http\[1\].*0/,
   ),
   buildInvalidRouteCase(
-    'stable without a weight beside another destination',
+    'stable without a weight, next to another destination',
     buildSingleRuleSnapshot(buildIstioDestination('checkout'), buildIstioDestination('search', 100)),
     'route-already-split',
     /Service checkout.*0/,
   ),
   buildInvalidRouteCase(
-    'a rule that names the canary already',
+    'a rule that already has the canary backend',
     buildSingleRuleSnapshot(
       buildIstioDestination('checkout', 90),
       buildIstioDestination('checkout-canary.shop.svc.cluster.local', 10),

@@ -101,7 +101,11 @@ describe("the canary's destination in a VirtualService", () => {
     ['no copy is made', [], {}],
     ['the copy has no such subset', [buildDestinationRuleCopy('checkout-canary', 'v2')], {}],
     ['the copy is for another host', [buildDestinationRuleCopy('search', 'v1')], {}],
-    ['the copy has it', [buildDestinationRuleCopy('checkout-canary.shop.svc.cluster.local', 'v1')], { subset: 'v1' }],
+    [
+      'the copy has the subset',
+      [buildDestinationRuleCopy('checkout-canary.shop.svc.cluster.local', 'v1')],
+      { subset: 'v1' },
+    ],
   ])("gives the canary stable's subset only if its DestinationRule defines it: %s", (_, companions, rest) => {
     const snapshot = buildClaimedSnapshot(buildIstioDestination('checkout', 100, { subset: 'v1' }));
     const rolloutTarget = { ...target, companions };
@@ -309,22 +313,22 @@ describe('Istio pre-flight warnings', () => {
 
   test.each<[string, Record<string, unknown>, RegExp]>([
     [
-      'faults',
+      'fault injection',
       { http: [{ ...http[0], fault: { abort: { httpStatus: 500 } } }] },
       /istio-fault-injection .*spec\.http\[0\]/,
     ],
     [
-      'connections',
+      'TCP routes',
       { tcp: [{ route: [buildIstioDestination('checkout')] }] },
       /route-splits-connections .*spec\.tcp\[0\]/,
     ],
     [
-      'TLS connections',
+      'TLS routes',
       { tls: [{ match: [], route: [buildIstioDestination('checkout')] }] },
       /route-splits-connections .*spec\.tls\[0\]/,
     ],
     [
-      'a half name',
+      'a partially qualified host',
       { http: [{ route: [buildIstioDestination('checkout.shop')] }] },
       /istio-partial-host .*checkout\.shop/,
     ],
@@ -345,7 +349,7 @@ describe('Istio pre-flight warnings', () => {
 
   test.each([
     ['a mirror that is off', { mirror: { host: 'checkout' }, mirrorPercentage: { value: 0 } }],
-    ['a mirror elsewhere', { mirrors: [{ destination: { host: 'audit' }, percentage: { value: 5 } }] }],
+    ['a mirror to another Service', { mirrors: [{ destination: { host: 'audit' }, percentage: { value: 5 } }] }],
   ])('does not warn about %s', (_, rest) => {
     expect(runCheck({ http: [{ ...http[0], ...rest }] })).toEqual([]);
   });
@@ -380,7 +384,7 @@ describe("istiod's validation messages in the VirtualService's status", () => {
       'no code',
       { observedGeneration: '3', validationMessages: [buildValidationMessage('<b>'), buildValidationMessage(7), null] },
     ],
-    ['nothing', 'x'],
+    ['a status that is not an object', 'x'],
   ])('ignores a validation status that is not a coded error for the current generation: %s', (_, status) => {
     expect(checkWithStatus(status)).toEqual([]);
   });

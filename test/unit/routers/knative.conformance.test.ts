@@ -76,14 +76,14 @@ const snapshotArbitrary = fc
 
 const invalidRouteCases: RouterFixture['broken'] = [
   buildInvalidRouteCase('a Service that does not exist', createClusterSnapshot([]), 'route-missing'),
-  buildInvalidRouteCase('traffic that is no list', buildSnapshot('all'), 'route-unreadable', /spec\.traffic/),
+  buildInvalidRouteCase('traffic that is not a list', buildSnapshot('all'), 'route-unreadable', /spec\.traffic/),
   buildInvalidRouteCase(
-    'a percent that is no whole number',
+    'a percent that is not an integer',
     buildSnapshot([buildPinnedTarget(STABLE_REVISION, 99.5)]),
     'route-unreadable',
   ),
   buildInvalidRouteCase(
-    'traffic that is split already',
+    'traffic that is already split',
     buildSnapshot([buildPinnedTarget(STABLE_REVISION, 90), buildPinnedTarget('checkout-00006', 10)]),
     'route-already-split',
     /checkout-00007.*90%.*checkout-00006.*10%/,

@@ -77,9 +77,9 @@ describe("restoring a Knative Service's spec.traffic", () => {
   });
 
   test.each([
-    ['is deployed still', { template: NEW_KNATIVE_TEMPLATE, created: CANARY_REVISION, ready: STABLE_REVISION }],
+    ['is still in the template', { template: NEW_KNATIVE_TEMPLATE, created: CANARY_REVISION, ready: STABLE_REVISION }],
     [
-      'is the latest that is ready',
+      'is the latest ready revision',
       { template: OLD_KNATIVE_TEMPLATE, created: 'checkout-00009', ready: CANARY_REVISION },
     ],
   ])('keeps traffic pinned to stable while the rolled-back revision %s', (_name, serviceState) => {

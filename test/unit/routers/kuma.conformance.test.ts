@@ -84,20 +84,20 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /MeshHTTPRoute shop\/checkout/,
   ),
   buildInvalidRouteCase(
-    'a route that leads elsewhere',
+    'a route that routes to another Service',
     buildKumaSnapshot([searchDestination]),
     'route-no-stable-backend',
     /Service checkout/,
   ),
-  buildInvalidRouteCase('destinations that are no list', buildKumaSnapshot('x'), 'route-unreadable', /spec\.to is/),
+  buildInvalidRouteCase('destinations that are not a list', buildKumaSnapshot('x'), 'route-unreadable', /spec\.to is/),
   buildInvalidRouteCase(
-    'rules that are no list',
+    'rules that are not a list',
     buildKumaSnapshot([{ rules: {} }]),
     'route-unreadable',
     /spec\.to.*destinations/,
   ),
   buildInvalidRouteCase(
-    'a weight that is no whole number',
+    'a weight that is not an integer',
     buildKumaSnapshot([buildKumaDestination([buildKumaRule([buildBackendByName('checkout', { weight: 0.5 })])])]),
     'route-unreadable',
     /spec\.to\[0\]\.rules\[0\]\.default\.backendRefs/,
@@ -127,7 +127,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /MeshServiceSubset/,
   ),
   buildInvalidRouteCase(
-    'a copy of what the global control plane has',
+    'a route that is synced from the global control plane',
     createClusterSnapshot([
       {
         ref: buildKumaRouteRef(),

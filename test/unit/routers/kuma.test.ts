@@ -76,8 +76,8 @@ describe("the canary's backend in a MeshHTTPRoute", () => {
     ['another namespace', buildBackendByName('checkout', { namespace: 'edge' })],
     ['another namespace in the tag', { kind: 'MeshService', name: 'checkout_edge_svc_80' }],
     ['labels without a namespace', { kind: 'MeshService', labels: { 'kuma.io/display-name': 'checkout' } }],
-    ['something that is no Service of this zone', { kind: 'MeshMultiZoneService', name: 'checkout' }],
-    ['a Service outside the mesh', { kind: 'MeshExternalService', name: 'checkout' }],
+    ['the kind MeshMultiZoneService', { kind: 'MeshMultiZoneService', name: 'checkout' }],
+    ['the kind MeshExternalService', { kind: 'MeshExternalService', name: 'checkout' }],
   ])('does not treat a Kuma backend with %s as stable', (_name, entry) => {
     const [first] = runCheck(buildKumaRoute([buildKumaDestination([buildKumaRule([entry])], 'search')]));
 

@@ -141,8 +141,8 @@ describe('a host and path that two Ingresses share', () => {
   });
 
   test.each([
-    ['the other came later', buildConflictingIngress(NEWER)],
-    ['both lead to the Service', buildConflictingIngress(OLDER, 'checkout')],
+    ['the other Ingress is newer', buildConflictingIngress(NEWER)],
+    ['both route to the Service', buildConflictingIngress(OLDER, 'checkout')],
     ['the hosts differ', buildConflictingIngress(OLDER, 'web', 'web.example')],
   ])('reports no path conflict between two Ingresses if %s', (_name, other) => {
     expect(listFindings(buildStableIngress(), other)).toEqual([]);

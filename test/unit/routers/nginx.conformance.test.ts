@@ -71,19 +71,19 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /Ingress shop\/checkout/,
   ),
   buildInvalidRouteCase(
-    'an Ingress that leads elsewhere',
+    'an Ingress that routes to another Service',
     buildSnapshotWithRules([buildNginxRule('shop.example', buildNginxPath('search'))]),
     'route-no-stable-backend',
     /Service checkout/,
   ),
   buildInvalidRouteCase(
-    'an Ingress whose rules are no list',
+    'an Ingress whose rules are not a list',
     buildSnapshotWithRules([], { spec: { rules: { a: 1 } } }),
     'route-unreadable',
     /spec\.rules is/,
   ),
   buildInvalidRouteCase(
-    'a rule whose paths are no list',
+    'a rule whose paths are not a list',
     buildSnapshotWithRules([{ http: { paths: 'x' } }]),
     'route-unreadable',
     /spec\.rules\[0\]\.http\.paths/,
@@ -95,7 +95,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /itself/,
   ),
   buildInvalidRouteCase(
-    'a rule that has a canary already',
+    'a rule that already has a canary',
     buildNginxSnapshot(
       stableIngress,
       buildNginxIngress(buildNginxIngressRef('beta'), [buildNginxRule('shop.example', buildNginxPath('beta'))], {
@@ -106,7 +106,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /Ingress beta.*shop\.example\//,
   ),
   buildInvalidRouteCase(
-    'a default backend that leads to stable',
+    'a default backend that routes to stable',
     buildSnapshotWithRules(stableRules, {
       spec: { defaultBackend: { service: { name: 'checkout', port: { number: 80 } } } },
     }),
@@ -114,7 +114,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /Service checkout/,
   ),
   buildInvalidRouteCase(
-    'TLS that is passed through',
+    'SSL passthrough',
     buildSnapshotWithRules(stableRules, { annotations: { [`${NGINX_PREFIX}ssl-passthrough`]: 'true' } }),
     'nginx-ssl-passthrough',
     /TLS/,
@@ -252,7 +252,7 @@ const buildTwoIngressSnapshot = (rules: readonly unknown[], options: Parameters<
 
 defineRouterConformanceTests({
   ...commonFixtureFields,
-  title: 'nginx, two Ingresses with rules of others',
+  title: 'nginx, two Ingresses with rules for other Services',
   target: buildRouterTarget(twoIngressRefs, { router: 'nginx' }),
   written: [buildNginxIngressRef('shop-checkout-canary'), buildNginxIngressRef('checkout-canary')],
   kept: twoIngressRefs,

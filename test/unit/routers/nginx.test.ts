@@ -129,20 +129,20 @@ describe("the canary's Ingress", () => {
   });
 
   test.each([
-    ['the field', { spec: { ingressClassName: 'public' } }, 'public', undefined],
+    ['ingressClassName', { spec: { ingressClassName: 'public' } }, 'public', undefined],
     [
-      'the annotation, where there is no field',
+      'the annotation, without ingressClassName',
       { spec: { ingressClassName: undefined }, annotations: { 'kubernetes.io/ingress.class': 'nginx' } },
       undefined,
       'nginx',
     ],
     [
-      'the field of two, as a new Ingress cannot have both',
+      'ingressClassName if both are set, because a new Ingress cannot have both',
       { annotations: { 'kubernetes.io/ingress.class': 'old' } },
       'nginx',
       undefined,
     ],
-    ['none, where there is none', { spec: { ingressClassName: undefined } }, undefined, undefined],
+    ['no class if stable has none', { spec: { ingressClassName: undefined } }, undefined, undefined],
   ] as const)("takes the class of the canary's Ingress from stable's: %s", (_name, options, field, annotation) => {
     const object = createCanaryIngress(buildStableIngress(options));
 
@@ -198,11 +198,11 @@ describe('external edits to the Ingresses during the rollout', () => {
   });
 
   test.each([
-    ['text', { [`${NGINX_PREFIX}canary-weight`]: 'much' }],
+    ['a weight that is not a number', { [`${NGINX_PREFIX}canary-weight`]: 'much' }],
     ['no weight', { [`${NGINX_PREFIX}canary-weight`]: undefined }],
-    ['more than all', { [`${NGINX_PREFIX}canary-weight`]: '101' }],
-    ['another total', { [`${NGINX_PREFIX}canary-weight-total`]: '200' }],
-    ['an Ingress that is no canary any more', { [`${NGINX_PREFIX}canary`]: 'false' }],
+    ['a weight above 100', { [`${NGINX_PREFIX}canary-weight`]: '101' }],
+    ['a different weight total', { [`${NGINX_PREFIX}canary-weight-total`]: '200' }],
+    ['`canary: "false"`', { [`${NGINX_PREFIX}canary`]: 'false' }],
   ])('reports and repairs invalid canary annotations: %s', (_name, changes) => {
     const { world, original } = startAtWeight(buildStableIngress(), 500);
     const changed = editCanaryAnnotations(world, changes);
@@ -226,9 +226,9 @@ describe('external edits to the Ingresses during the rollout', () => {
   });
 
   test.each([
-    ['the default class, as the API server writes it', { spec: { ingressClassName: undefined } }, {}, 'other'],
-    ['none any more', {}, {}, undefined],
-    ['a class by annotation', {}, { 'kubernetes.io/ingress.class': 'other' }, 'nginx'],
+    ['the API server set a default class', { spec: { ingressClassName: undefined } }, {}, 'other'],
+    ['the class was removed', {}, {}, undefined],
+    ['an annotation sets another class', {}, { 'kubernetes.io/ingress.class': 'other' }, 'nginx'],
   ] as const)(
     "rejects a canary Ingress whose class no longer matches stable's: %s",
     (_name, options, annotations, ingressClassName) => {
@@ -369,7 +369,7 @@ describe('ingress-nginx pre-flight findings', () => {
   });
 
   test.each([
-    ['a class that says nothing', { spec: { ingressClassName: 'public' } }, /nginx-unknown-class .*public/],
+    ['an unknown class', { spec: { ingressClassName: 'public' } }, /nginx-unknown-class .*public/],
     ['no class', { spec: { ingressClassName: undefined } }, /nginx-unknown-class .*no ingress class/],
     ['cookie affinity', { annotations: { [`${NGINX_PREFIX}affinity`]: 'cookie' } }, /route-version-affinity/],
   ])('warns about an Ingress with %s', (_name, options, message) => {
@@ -439,7 +439,7 @@ describe('ingress-nginx route auto-detection', () => {
     }).length;
 
   test.each([
-    ['a class of nginx', {}, 1],
+    ['the class nginx', {}, 1],
     [
       'another class with annotations of ingress-nginx',
       { spec: { ingressClassName: 'x' }, annotations: { [`${NGINX_PREFIX}proxy-body-size`]: '8m' } },
@@ -458,7 +458,7 @@ describe('ingress-nginx route auto-detection', () => {
     ],
     ["annotations of F5's controller", { annotations: { 'nginx.org/rewrites': 'a' } }, 0],
     ['a canary Ingress', { annotations: { [`${NGINX_PREFIX}canary`]: 'true' } }, 0],
-    ['an Ingress that a rollout made', { labels: { 'app.kubernetes.io/managed-by': 'canary-rollout' } }, 0],
+    ['an Ingress that a rollout created', { labels: { 'app.kubernetes.io/managed-by': 'canary-rollout' } }, 0],
   ])('auto-detects only user-owned, non-canary Ingresses of ingress-nginx: %s', (_name, options, count) => {
     expect(countCandidates(options)).toBe(count);
   });

@@ -122,7 +122,7 @@ const routeArbitrary = fc
 const invalidRouteCases: RouterFixture['broken'] = [
   buildInvalidRouteCase('a route that does not exist', createClusterSnapshot([]), 'route-missing'),
   buildInvalidRouteCase(
-    'a route that leads elsewhere',
+    'a route that routes to another Service',
     buildAdmittedSnapshot(buildRoute(buildBackend('search'))),
     'route-no-stable-backend',
     /Service checkout/,
@@ -134,7 +134,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /spec\.to.*spec\.alternateBackends/,
   ),
   buildInvalidRouteCase(
-    'a route whose alternates are no list',
+    'a route whose alternates are not a list',
     buildRawSnapshot(withAdmittedStatus(buildRoute(buildBackend('checkout', 100), { name: 'x' }))),
     'route-unreadable',
     /Services/,
@@ -154,13 +154,13 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /Service checkout.*0/,
   ),
   buildInvalidRouteCase(
-    'a route that names the canary already',
+    'a route that already has the canary backend',
     buildAdmittedSnapshot(buildRoute(buildBackend('checkout', 90), [buildBackend('checkout-canary', 10)])),
     'route-canary-backend-exists',
     /Service checkout-canary/,
   ),
   buildInvalidRouteCase(
-    'a route without a place for one more backend',
+    'a route with no room for another backend',
     buildAdmittedSnapshot(
       buildRoute(
         buildBackend('checkout', 100),
@@ -177,7 +177,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /100.*256/,
   ),
   buildInvalidRouteCase(
-    'a route that the router refuses',
+    'a route that the router rejects',
     buildRawSnapshot(withAdmittedStatus(buildRoute(buildBackend('checkout', 100)), 'False')),
     'route-not-accepted',
     /Route shop\/checkout.*HostAlreadyClaimed/,
@@ -189,7 +189,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /admitted Route shop\/checkout/,
   ),
   buildInvalidRouteCase(
-    'a route with a strange status',
+    'a route with a malformed status',
     mapSnapshotObjects(buildRawSnapshot(buildRoute(buildBackend('checkout', 100))), (object) => ({
       ...object,
       status: { ingress: [null] },

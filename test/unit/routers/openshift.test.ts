@@ -68,25 +68,25 @@ describe('session affinity on an OpenShift Route', () => {
     ],
     ['an edge route without cookies', 'edge', COOKIES_OFF, /^$/],
     [
-      'a passthrough route, whose clients keep their pod by their address until a second Service has a weight',
+      'a passthrough route, which balances by source IP until a second Service has a weight',
       'passthrough',
       {},
       /^warning route-splits-connections .*\nwarning openshift-source-balance (?!.*balance: source)/,
     ],
     [
-      'a passthrough route that balances by address itself, and goes on so',
+      'a passthrough route that sets `balance: source` itself',
       'passthrough',
       { 'haproxy.router.openshift.io/balance': 'source' },
       /^warning route-splits-connections .*\nwarning openshift-source-balance .*balance: source(?!.*different pod)/,
     ],
     [
-      'a route that balances by address, with the cookie of the router',
+      'a route with `balance: source` and the router’s cookie',
       'edge',
       { 'haproxy.router.openshift.io/balance': 'source' },
       /openshift-source-balance .*balance: source(?!.*different pod)/,
     ],
     [
-      'a route that balances by address alone, whose clients change pods with each weight',
+      'a route with only `balance: source`, whose clients change pods with each weight',
       'edge',
       { ...COOKIES_OFF, 'haproxy.router.openshift.io/balance': 'source' },
       /^warning openshift-source-balance .*balance: source.*different pod/,
@@ -149,13 +149,13 @@ describe('Route settings that a second Service would break', () => {
 
   test.each([
     [
-      'reencrypt with a CA, whose pods are not asked for a name',
+      'reencrypt with a CA, which skips hostname verification',
       buildReencryptRoute({ destinationCACertificate: 'PEM' }),
     ],
     ['roundrobin', buildRoute('edge', { ...COOKIES_OFF, 'haproxy.router.openshift.io/balance': 'roundrobin' })],
     ['random', buildRoute('edge', { ...COOKIES_OFF, 'haproxy.router.openshift.io/balance': 'random' })],
     [
-      'a balance that the router does not know, and passes over',
+      'an unknown balance algorithm, which the router ignores',
       buildRoute('edge', { ...COOKIES_OFF, 'haproxy.router.openshift.io/balance': 'leastconn ' }),
     ],
   ])('accepts a Route with %s', (_name, object) => {

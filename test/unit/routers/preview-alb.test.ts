@@ -76,12 +76,12 @@ describe('preview paths in an ALB Ingress', () => {
 
   test.each([
     [
-      'asks for that header already',
+      'already matches the preview header',
       [buildHeaderCondition('X-Canary', '1')],
       /preview-route-unsupported .*already .*x-canary/,
     ],
     [
-      'has as many conditions as AWS takes',
+      'already has the most conditions that AWS allows',
       [
         {
           field: 'source-ip',
@@ -90,7 +90,7 @@ describe('preview paths in an ALB Ingress', () => {
       ],
       /preview-route-unsupported .*AWS/,
     ],
-    ['has conditions that are no list', { field: 'x' }, /preview-route-unsupported .*conditions\.checkout/],
+    ['has conditions that are not a list', { field: 'x' }, /preview-route-unsupported .*conditions\.checkout/],
   ])('rejects a preview if the ALB path %s', (_name, conditions, message) => {
     const object = buildIngressWithAction(STABLE_ONLY_ACTION, {
       [`${PREFIX}conditions.checkout`]: JSON.stringify(conditions),

@@ -82,11 +82,11 @@ describe('pre-flight checks of a preview on an ApisixRoute', () => {
   const exprs = [{ subject: { scope: 'Header', name: 'x-team' }, op: 'Equal', value: 'pay' }];
 
   test.each<[string, UnknownRecord, boolean]>([
-    ['with a path of the Service', { match: { ...match, exprs } }, true],
-    ['with the priority that ours would have', { priority: 1, match: { ...match, exprs } }, true],
-    ['that is found by the same part of a path', { match: { paths: ['/*/cards'] } }, true],
-    ['that stays before ours', { priority: 2, match: { ...match, exprs } }, false],
-    ['that comes after the Service', { priority: -1, match }, false],
+    ['with the same path as the Service’s rule', { match: { ...match, exprs } }, true],
+    ['with the priority that the preview rule would get', { priority: 1, match: { ...match, exprs } }, true],
+    ['whose wildcard path has the same prefix', { match: { paths: ['/*/cards'] } }, true],
+    ['that outranks the preview rule', { priority: 2, match: { ...match, exprs } }, false],
+    ['that ranks below the Service’s rule', { priority: -1, match }, false],
     ['of another host', { match: { ...match, hosts: ['other.example'] } }, false],
     ['for other methods', { match: { ...match, methods: ['PUT'] } }, false],
   ])(

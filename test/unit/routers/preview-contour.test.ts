@@ -83,12 +83,12 @@ describe('preview routes in an HTTPProxy', () => {
 
   test.each<[string, readonly UnknownRecord[], boolean]>([
     ['with a header', [teamCondition], true],
-    ['with a header, and the path in words', [{ prefix: '/' }, teamCondition], true],
+    ['with a header and an explicit `/` prefix', [{ prefix: '/' }, teamCondition], true],
     ['with two headers', [teamCondition, { header: { name: 'x-more', present: true } }, { queryParameter: {} }], false],
     ['with a longer path', [{ prefix: '/pay' }, teamCondition], false],
     ['with an exact path', [{ exact: '/' }, teamCondition], false],
     ['for one method', [{ header: { name: ':method', exact: 'PUT' } }, teamCondition], false],
-    ['with no condition that counts', [{ prefix: '/' }], false],
+    ['with only the `/` prefix', [{ prefix: '/' }], false],
   ])(
     "rejects a preview only if it would take requests from another Service's route: a route %s",
     (_name, conditions, isRefused) => {

@@ -54,10 +54,10 @@ describe("the preview's Mapping", () => {
       { headers: { 'x-team': 'pay' } },
       /preview-route-unsupported .*Mapping other/,
     ],
-    ['has more to ask for, and keeps them', { headers: { 'x-team': 'a-longer-text-than-ours' } }, ''],
-    ['has a longer prefix, and keeps them', { prefix: '/pay/', headers: { a: 'b' } }, ''],
-    ['is of another host', { hostname: 'other.example', headers: { 'x-team': 'pay' } }, ''],
-    ['outranks all others', { precedence: 1, headers: { 'x-team': 'pay' } }, ''],
+    ['has longer header conditions, and keeps its requests', { headers: { 'x-team': 'a-longer-text-than-ours' } }, ''],
+    ['has a longer prefix, and keeps its requests', { prefix: '/pay/', headers: { a: 'b' } }, ''],
+    ['is for another host', { hostname: 'other.example', headers: { 'x-team': 'pay' } }, ''],
+    ['has a higher precedence', { precedence: 1, headers: { 'x-team': 'pay' } }, ''],
   ])('rejects a preview only if it takes requests from another Mapping: a Mapping that %s', (_name, other, message) => {
     const spec = { hostname: 'shop.example', prefix: '/', service: 'checkout' };
     const others = buildSameKindObjects(ref, { other: { ...spec, service: 'pay', ...other } });

@@ -100,7 +100,7 @@ describe('preview matches in a VirtualServer', () => {
 
   test.each<[string, Cohort, readonly UnknownRecord[], readonly UnknownRecord[], RegExp]>([
     [
-      'a cookie that the controller does not take',
+      'a cookie name that the controller rejects',
       { ...COOKIE_COHORT, name: 'my-canary' },
       [],
       [],
@@ -114,14 +114,14 @@ describe('preview matches in a VirtualServer', () => {
       /preview-route-unsupported .*NGINX.*`_`/,
     ],
     [
-      'a header that a match asks for',
+      'a header that a match already uses',
       HEADER_COHORT,
       [{ conditions: [{ header: 'X-Canary', value: '1' }], action: { pass: 'pay' } }],
       [],
       /preview-route-unsupported .*already .*x-canary/,
     ],
     [
-      'an upstream of the name',
+      'an upstream with the preview’s name',
       HEADER_COHORT,
       [],
       [{ name: 'shop-preview', service: 'pay', port: 80 }],

@@ -154,17 +154,17 @@ describe('preview routes in a RouteGroup', () => {
 
   test.each<[string, UnknownRecord, RegExp]>([
     [
-      'a route for another Service that would come after them',
+      'another Service’s route that the preview route would outrank',
       { routes: [{ path: '/' }, { path: '/', predicates: ['Weight(2)'], backends: [{ backendName: 'search' }] }] },
       /preview-route-unsupported .*spec\.routes\[1\].*`Weight\(2\)`/,
     ],
     [
-      'a predicate for that header',
+      'a predicate for the preview header',
       { routes: [{ path: '/', predicates: ['Header("X-Canary", "1")'] }] },
       /preview-route-unsupported .*x-canary.*x-canary/,
     ],
     [
-      'a backend of their name',
+      'a backend with the preview’s name',
       { backends: [...backends, { name: 'app-preview', type: 'shunt' }] },
       /preview-route-unsupported .*app-preview/,
     ],

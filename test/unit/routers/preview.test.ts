@@ -99,9 +99,9 @@ describe("the preview's HTTPRoute", () => {
   });
 
   test.each([
-    ['asks for a query parameter', { queryParams: [{ name: 'beta', value: '1' }] }, true],
-    ['asks for a header, and is of an older route', { headers: [{ name: 'x-team', value: 'pay' }] }, false],
-    ['has a path of its own', { path: { type: 'PathPrefix', value: '/pay' } }, false],
+    ['matches a query parameter', { queryParams: [{ name: 'beta', value: '1' }] }, true],
+    ['matches a header, and is in an older route', { headers: [{ name: 'x-team', value: 'pay' }] }, false],
+    ['has its own path', { path: { type: 'PathPrefix', value: '/pay' } }, false],
   ])(
     "rejects a preview only if it would take requests from another Service's rule: a rule that %s",
     (_name, match, isRefused) => {
@@ -168,8 +168,8 @@ describe("the preview's IngressRoute", () => {
   });
 
   test.each([
-    ['has the priority that ours would have', '/ab', true],
-    ['has a higher one', '/abc', false],
+    ['has the priority that the preview route would get', '/ab', true],
+    ['has a higher priority', '/abc', false],
     ['has another path', '/cd', false],
   ])(
     "rejects a preview only if it conflicts with another Service's route: a route that %s",

@@ -157,7 +157,7 @@ const fixture: RouterFixture = {
     ),
     buildInvalidRouteCase('a Deployment without pods', buildSnapshot(0), 'replicas-stable-empty'),
     buildInvalidRouteCase(
-      'a Deployment whose count is no number',
+      'a Deployment whose replica count is not a number',
       createClusterSnapshot([{ ref: stableRef, object: buildDeployment('checkout', 'x') }]),
       'route-unreadable',
       /spec\.replicas/,

@@ -114,25 +114,25 @@ const groupArbitrary = fc
 const invalidRouteCases: RouterFixture['broken'] = [
   buildInvalidRouteCase('a group that does not exist', createClusterSnapshot([]), 'route-missing'),
   buildInvalidRouteCase(
-    'a group that leads elsewhere',
+    'a group that routes to another Service',
     buildSnapshot(buildRouteGroup({ defaultBackends: [buildBackendRef('search')] })),
     'route-no-stable-backend',
     /Service checkout/,
   ),
   buildInvalidRouteCase(
-    'definitions that are no list',
+    'definitions that are not a list',
     buildSnapshot(buildRouteGroup({ backends: { app: 1 }, defaultBackends: [buildBackendRef('app')] })),
     'route-unreadable',
     /spec\.backends/,
   ),
   buildInvalidRouteCase(
-    'routes that are no list',
+    'routes that are not a list',
     buildSnapshot(buildRouteGroup({ defaultBackends: [buildBackendRef('app')], routes: 'x' })),
     'route-unreadable',
     /spec\.routes is/,
   ),
   buildInvalidRouteCase(
-    'a weight that is no whole number',
+    'a weight that is not an integer',
     buildSnapshot(
       buildRouteGroup({ routes: [{ backends: [buildBackendRef('app', 0.5), buildBackendRef('search', 1)] }] }),
     ),
@@ -146,7 +146,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /Service checkout.*0/,
   ),
   buildInvalidRouteCase(
-    'a group that names the canary already',
+    'a group that already has the canary backend',
     buildSnapshot(
       buildRouteGroup({
         backends: [...BACKENDS, buildServiceBackend('next', 'checkout-canary')],
@@ -157,7 +157,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /Service checkout-canary/,
   ),
   buildInvalidRouteCase(
-    'a definition of the canary that nothing leads to',
+    'an unused backend definition for the canary',
     buildSnapshot(
       buildRouteGroup({
         backends: [...BACKENDS, buildServiceBackend('next', 'checkout-canary')],
@@ -168,7 +168,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /spec\.backends.*next/,
   ),
   buildInvalidRouteCase(
-    'a foreign definition with the name of the canary',
+    "another Service's backend definition with the canary's name",
     buildSnapshot(
       buildRouteGroup({
         backends: [...BACKENDS, buildServiceBackend('app-canary', 'search')],

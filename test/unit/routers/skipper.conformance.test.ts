@@ -108,25 +108,25 @@ const ingressArbitrary = fc
 const invalidRouteCases: RouterFixture['broken'] = [
   buildInvalidRouteCase('an Ingress that does not exist', createClusterSnapshot([]), 'route-missing'),
   buildInvalidRouteCase(
-    'an Ingress that leads elsewhere',
+    'an Ingress that routes to another Service',
     buildSnapshot(buildIngressWithRules([{ paths: [buildIngressPath('search')] }])),
     'route-no-stable-backend',
     /Service checkout/,
   ),
   buildInvalidRouteCase(
-    'weights that are no JSON',
+    'weights that are not JSON',
     buildSnapshot(withIngressAnnotations(stableOnlyIngress, { [WEIGHTS_ANNOTATION]: 'checkout=1' })),
     'route-unreadable',
     /zalando\.org\/backend-weights.*JSON/,
   ),
   buildInvalidRouteCase(
-    'a weight that is no whole number',
+    'a weight that is not an integer',
     buildSnapshot(withBackendWeights(stableOnlyIngress, { checkout: 99.5 })),
     'route-unreadable',
     /weight.*checkout/,
   ),
   buildInvalidRouteCase(
-    'weights of a monstrous length',
+    'an oversized weights annotation',
     buildSnapshot(
       withIngressAnnotations(stableOnlyIngress, { [WEIGHTS_ANNOTATION]: `{"checkout": 1${' '.repeat(4000)}}` }),
     ),
@@ -163,7 +163,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /Service checkout.*0/,
   ),
   buildInvalidRouteCase(
-    'an Ingress that names the canary already',
+    'an Ingress that already has the canary backend',
     buildSnapshot(
       buildIngressWithRules([{ paths: [buildIngressPath('checkout'), buildIngressPath('checkout-canary')] }]),
     ),

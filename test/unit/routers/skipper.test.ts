@@ -233,16 +233,16 @@ describe('a Skipper Ingress', () => {
   });
 
   test.each([
-    ['one that has a predicate more', 'Method("OPTIONS") -> status(200) -> <shunt>', {}, 1],
-    ['one that has two more', 'a: Method("OPTIONS") && Header("x", "a;b -> (c)") -> <shunt>', {}, 0],
-    ['one with the weight that keeps it first', 'Method("OPTIONS") && Weight(1) -> <shunt>', {}, 0],
+    ['a route with one extra predicate', 'Method("OPTIONS") -> status(200) -> <shunt>', {}, 1],
+    ['a route with two extra predicates', 'a: Method("OPTIONS") && Header("x", "a;b -> (c)") -> <shunt>', {}, 0],
+    ['a route with a Weight predicate that keeps it first', 'Method("OPTIONS") && Weight(1) -> <shunt>', {}, 0],
     [
-      'one that has as many',
+      'a route with as many predicates as the Ingress',
       'Method("OPTIONS") -> <shunt>',
       { 'zalando.org/skipper-predicate': 'Cookie("a", /b/)' },
       0,
     ],
-    ['one that has none', '* -> <shunt>', {}, 0],
+    ['a route without predicates', '* -> <shunt>', {}, 0],
   ])(
     'rejects a skipper-routes route only if the canary could take its requests: %s',
     (_name, text, extraAnnotations, count) => {
@@ -316,12 +316,12 @@ describe('a Skipper RouteGroup', () => {
 
   const methods = (...names: readonly string[]) => ({ methods: names });
   test.each([
-    ['a method more', {}, methods('POST'), 1],
-    ['two predicates more', {}, { ...methods('POST'), predicates: ['Header("x", "y")'] }, 0],
-    ['the weight that keeps it first', {}, { ...methods('POST'), predicates: ['Weight(1)'] }, 0],
-    ['other methods and a predicate more', methods('GET'), { ...methods('POST'), predicates: ['True()'] }, 0],
+    ['an extra method', {}, methods('POST'), 1],
+    ['two extra predicates', {}, { ...methods('POST'), predicates: ['Header("x", "y")'] }, 0],
+    ['a Weight predicate that keeps it first', {}, { ...methods('POST'), predicates: ['Weight(1)'] }, 0],
+    ['other methods and an extra predicate', methods('GET'), { ...methods('POST'), predicates: ['True()'] }, 0],
     ['another path', {}, { ...methods('POST'), pathSubtree: '/pay' }, 0],
-    ['an expression for the path', {}, { pathRegexp: '^/a' }, 1],
+    ['a path regex', {}, { pathRegexp: '^/a' }, 1],
   ])(
     "rejects another Service's route only if the canary could take its requests: a route with %s",
     (_name, stableFields, otherFields, count) => {

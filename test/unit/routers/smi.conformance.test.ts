@@ -63,19 +63,19 @@ const backendsArbitrary = fc
 const invalidRouteCases: RouterFixture['broken'] = [
   buildInvalidRouteCase('a split that does not exist', createClusterSnapshot([]), 'route-missing'),
   buildInvalidRouteCase(
-    'a split that leads elsewhere',
+    'a split that routes to another Service',
     buildSnapshot(buildTrafficSplit(V1ALPHA4_REF, [buildBackend('search', 1)])),
     'route-no-stable-backend',
     /Service checkout/,
   ),
   buildInvalidRouteCase(
-    'a split whose backends are no list',
+    'a split whose backends are not a list',
     buildSnapshot(buildTrafficSplit(V1ALPHA4_REF, { service: 'checkout' })),
     'route-unreadable',
     /spec\.backends.*Services/,
   ),
   buildInvalidRouteCase(
-    'a weight that is no whole number',
+    'a weight that is not an integer',
     buildSnapshot(buildTrafficSplit(V1ALPHA4_REF, [{ service: 'checkout', weight: 0.5 }, buildBackend('b', 1)])),
     'route-unreadable',
     /weights/,
@@ -99,13 +99,13 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /Service checkout.*0/,
   ),
   buildInvalidRouteCase(
-    'a split that names the canary already',
+    'a split that already has the canary backend',
     buildSnapshot(buildTrafficSplit(V1ALPHA4_REF, [buildBackend('checkout', 90), buildBackend('checkout-canary', 10)])),
     'route-canary-backend-exists',
     /Service checkout-canary/,
   ),
   buildInvalidRouteCase(
-    'a split that Flagger made',
+    'a split that Flagger created',
     mapSnapshotObjects(buildSnapshot(buildTrafficSplit(V1ALPHA4_REF, [buildBackend('checkout', 1)])), (object) => ({
       ...object,
       metadata: {
@@ -165,7 +165,7 @@ defineRouterConformanceTests({
   oneBackend,
 });
 defineRouterConformanceTests(
-  buildFixture('foreign backends around stable', V1ALPHA4_REF, [
+  buildFixture('other backends before and after stable', V1ALPHA4_REF, [
     buildBackend('search', 3),
     buildBackend('checkout', 7),
     buildBackend('legacy', 0),

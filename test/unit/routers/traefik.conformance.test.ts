@@ -208,18 +208,18 @@ const withFlaggerOwner = (object: KubeObject): KubeObject => ({
 const invalidRouteCases: RouterFixture['broken'] = [
   buildInvalidRouteCase('a service that does not exist', createClusterSnapshot([]), 'route-missing'),
   buildInvalidRouteCase(
-    'a service that leads elsewhere',
+    'a service that routes to another Service',
     buildSnapshot(buildTraefikService([buildServiceEntry('search')])),
     'route-no-stable-backend',
   ),
   buildInvalidRouteCase(
-    'one that leads to a TraefikService of the same name',
+    'a service that routes to a TraefikService of the same name',
     buildSnapshot(buildTraefikService([{ name: 'checkout', kind: 'TraefikService' }])),
     'route-no-stable-backend',
     /Service checkout/,
   ),
   buildInvalidRouteCase(
-    'one that leads to a Service of the same name elsewhere',
+    'a service that routes to a Service of the same name in another namespace',
     buildSnapshot(buildTraefikService([{ ...buildServiceEntry('checkout'), namespace: 'other' }])),
     'route-no-stable-backend',
     /Service checkout/,
@@ -231,7 +231,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /Service checkout/,
   ),
   buildInvalidRouteCase(
-    'services that are no list',
+    'services that are not a list',
     buildSnapshot(buildTraefikService({})),
     'route-unreadable',
     /spec\.weighted\.services/,
@@ -243,7 +243,7 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /weights/,
   ),
   buildInvalidRouteCase(
-    'a weight that is no whole number',
+    'a weight that is not an integer',
     buildSnapshot(buildTraefikService([{ ...buildServiceEntry('checkout'), weight: 0.5 }])),
     'route-unreadable',
     /weights/,
@@ -273,13 +273,13 @@ const invalidRouteCases: RouterFixture['broken'] = [
     /Service checkout.*0/,
   ),
   buildInvalidRouteCase(
-    'a service that names the canary already',
+    'a service that already has the canary backend',
     buildSnapshot(buildTraefikService([buildServiceEntry('checkout', 90), buildServiceEntry('checkout-canary', 10)])),
     'route-canary-backend-exists',
     /Service checkout-canary/,
   ),
   buildInvalidRouteCase(
-    'one that Flagger made',
+    'a service that Flagger created',
     mapSnapshotObjects(buildSnapshot(buildTraefikService([buildServiceEntry('checkout')])), withFlaggerOwner),
     'route-owned-by-controller',
     /Canary checkout/,
@@ -290,19 +290,19 @@ const buildInvalidIngressRouteCases = (
   buildRoute: (lists: readonly unknown[]) => KubeObject,
 ): RouterFixture['broken'] => [
   buildInvalidRouteCase(
-    'routes that are no list',
+    'routes that are not a list',
     buildSnapshot(buildObjectForRef(routeRef, { routes: 'x' })),
     'route-unreadable',
     /spec\.routes is/,
   ),
   buildInvalidRouteCase(
-    'services that are no list',
+    'services that are not a list',
     buildSnapshot(buildRoute(['x'])),
     'route-unreadable',
     /spec\.routes\[0\]\.services/,
   ),
   buildInvalidRouteCase(
-    'one that leads to a TraefikService, which has the weights',
+    'a route to a TraefikService, which holds the weights',
     buildSnapshot(buildRoute([[{ name: 'checkout', kind: 'TraefikService' }]])),
     'route-no-stable-backend',
     /Service checkout/,
@@ -378,7 +378,7 @@ defineRouterConformanceTests({
   oneBackend: buildTraefikServiceEffects(TRAEFIK_SERVICE_REF),
 });
 defineRouterConformanceTests(
-  buildTraefikServiceFixture('a TraefikService with others', [
+  buildTraefikServiceFixture('a TraefikService with other Services', [
     { name: 'chained', kind: 'TraefikService', weight: 3 },
     { ...buildServiceEntry('checkout', 7), passHostHeader: false },
     buildServiceEntry('legacy', 0),
@@ -391,7 +391,7 @@ defineRouterConformanceTests({
   oneBackend: buildIngressRouteEffects(INGRESS_ROUTE_REF),
 });
 defineRouterConformanceTests(
-  buildIngressRouteFixture('an IngressRoute with others', INGRESS_ROUTE_REF, buildIngressRoute, [
+  buildIngressRouteFixture('an IngressRoute with other Services', INGRESS_ROUTE_REF, buildIngressRoute, [
     [{ name: 'chained', kind: 'TraefikService' }],
     [
       buildServiceEntry('legacy', 20),

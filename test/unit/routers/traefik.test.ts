@@ -105,8 +105,8 @@ const throwMissingRequest = (): never => {
 
 describe("the watchdog's rollback patch, planned before the first weight", () => {
   test.each([
-    ['alone', [{ name: 'checkout', port: 80 }]],
-    ['beside others', sharedServices],
+    ['the only backend', [{ name: 'checkout', port: 80 }]],
+    ['one of several backends', sharedServices],
   ])("the watchdog's patch returns all traffic from any weight if stable is %s", (_name, entries) => {
     const { world, original } = driver.start(buildSnapshot(entries));
     const requests = traefikRouter.planDeferredRollback(driver.read(world), target, guard);

@@ -35,7 +35,7 @@ describe('a stable Deployment that a GitOps tool manages', () => {
     ['a HelmRelease', HELM_RELEASE_METADATA, 'Flux HelmRelease shop/checkout'],
     ['Config Sync', { annotations: { 'configmanagement.gke.io/managed': 'enabled' } }, 'Config Sync'],
     [
-      'a controller without marks',
+      'a controller that is known only as a field manager',
       { managedFields: [buildManagedFieldsEntry('argocd-controller', MANAGED_DEPLOYMENT_FIELDS)] },
       'Argo CD',
     ],
@@ -163,8 +163,8 @@ describe('an OpenShift image trigger on stable', () => {
     ['is paused', [buildTrigger('app', { paused: true })]],
     ['is paused in quotes', [buildTrigger('app', { paused: 'true' })]],
     ['is for another container', [buildTrigger('sidecar')]],
-    ['says nothing', []],
-    ['cannot be read', '[{'],
+    ['is an empty list', []],
+    ['is invalid JSON', '[{'],
   ])('accepts an image trigger annotation that %s', (_, triggers) => {
     expect(checkStableOwner(buildTriggerMetadata(triggers))).toEqual([]);
   });

@@ -107,7 +107,7 @@ describe('readManifestObjects', () => {
 
   test.each([
     ['no tool is installed', {}],
-    ['both tools refuse it', { kubectl: null, helm: formatHelmOutput('{"Error":"hunter2"}') }],
+    ['both kubectl and Helm reject the manifest', { kubectl: null, helm: formatHelmOutput('{"Error":"hunter2"}') }],
     ['Helm may have rounded an integer', { helm: formatHelmOutput(JSON.stringify({ ...CONVERTED, id: 2 ** 53 })) }],
   ])("keeps the built-in parser's error if %s", async (_name, outputs) => {
     expect(await readManifestObjects(createMockTools(outputs).tools, 'a.yaml', YAML_NEEDING_CONVERSION)).toEqual({

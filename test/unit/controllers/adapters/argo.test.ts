@@ -44,38 +44,38 @@ const buildProgressingStatus = (reason: string, message: string) => ({
 describe('Argo Rollouts', () => {
   test.each([
     [
-      'an abort of the release before is not ours',
+      'ignores an abort of the previous release',
       buildArgoSnapshot({ currentPodHash: 'old', abort: true }),
       { phase: 'unnoticed' },
     ],
     [
-      'a timed pause waits for nobody, and pods are the share',
+      'a timed pause is not an approval, and the weight comes from the pod counts',
       buildArgoSnapshot({ currentStepIndex: 1, pauseConditions }),
       { step: 0, wait: null, weight: 2_500 },
     ],
-    ['a weight is not in force while its pods start', buildArgoSnapshot({ currentStepIndex: 3 }), { step: 0 }],
+    ['a weight does not count while its pods are starting', buildArgoSnapshot({ currentStepIndex: 3 }), { step: 0 }],
     [
-      'a pause without an end is an approval',
+      'an indefinite pause is an approval',
       buildArgoSnapshot({ currentStepIndex: 4, pauseConditions }),
       { step: 1, wait: 'approval' },
     ],
     [
-      'an abort is not over while the canary has users',
+      'an abort is not finished while the canary has traffic',
       buildArgoSnapshot({ abort: true }),
       { phase: 'returning', reason: { code: 'aborted-by-user' } },
     ],
     [
-      'pods that never start are stuck',
+      'an exceeded progress deadline means stuck',
       buildArgoSnapshot(buildProgressingStatus('ProgressDeadlineExceeded', 'late')),
       { phase: 'stuck' },
     ],
     [
-      'stable that is not healthy yet is being promoted',
+      'a new stable that is not healthy yet means promoting',
       buildArgoSnapshot({ stableRS: 'new' }),
       { phase: 'promoting' },
     ],
     [
-      'a weight is a part of maxTrafficWeight',
+      'weights are relative to maxTrafficWeight',
       buildArgoSnapshot(
         { canary: { weights: { canary: { weight: 20 } } } },
         { strategy: { canary: { steps, trafficRouting: { maxTrafficWeight: 1000 } } } },
@@ -83,7 +83,7 @@ describe('Argo Rollouts', () => {
       { weight: 200 },
     ],
     [
-      'what a store answered is not quoted',
+      'does not quote the metrics provider’s response',
       buildArgoSnapshot({
         abort: true,
         ...buildProgressingStatus(

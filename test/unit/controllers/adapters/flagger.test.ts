@@ -45,39 +45,39 @@ const buildFlaggerSnapshot = (
 
 describe('Flagger', () => {
   test.each([
-    ['the success of the release before is not ours', buildFlaggerSnapshot('Succeeded'), { phase: 'unnoticed' }],
+    ['ignores the previous release’s success', buildFlaggerSnapshot('Succeeded'), { phase: 'unnoticed' }],
     [
-      'nor is its failure, with our hash beside it',
+      'ignores the previous release’s failure, even with this release’s hash',
       buildFlaggerSnapshot('Failed', { turn: BEFORE }),
       { phase: 'unnoticed' },
     ],
     [
-      'nor are its steps',
+      'ignores the previous release’s steps',
       buildFlaggerSnapshot('Progressing', { status: { lastAppliedSpec: 'before' } }),
       { phase: 'unnoticed' },
     ],
     [
-      'at its last gate users stay on the canary',
+      'the canary keeps its weight during WaitingPromotion',
       buildFlaggerSnapshot('WaitingPromotion'),
       { weight: 5_000, wait: 'approval' },
     ],
     [
-      'Succeeded waits for the primary',
+      'Succeeded waits until the primary is ready',
       buildFlaggerSnapshot('Succeeded', { primary: 'new', ready: 0 }),
       { phase: 'promoting' },
     ],
     [
-      'Succeeded after an undo is no promotion',
+      'Succeeded after an undo is not a promotion',
       buildFlaggerSnapshot('Succeeded', { target: 'old' }),
       { phase: 'superseded' },
     ],
     [
-      'what was promoted stays so during the next release',
+      'a promoted release stays promoted during the next release',
       buildFlaggerSnapshot('Progressing', { target: 'next', primary: 'new' }),
       { phase: 'promoted' },
     ],
     [
-      'a failed promotion is no rollback',
+      'a failed promotion is not a rollback',
       buildFlaggerSnapshot('Failed', { primary: 'new', status: { canaryWeight: 100 } }),
       { phase: 'stuck', weight: 10_000 },
     ],

@@ -197,10 +197,17 @@ describe('API server responses', () => {
 
   test.each<[string, WriteRequest, number, string, unknown, object]>([
     ['a 409', patchRequest, 409, 'modified', {}, { kind: 'conflict' }],
-    ['a 409 of a create', createRequest, 409, 'already exists', {}, { kind: 'conflict' }],
-    ['a failed test, 422 with empty details,', patchRequest, 422, GENERIC_422_MESSAGE, {}, { kind: 'conflict' }],
+    ['a 409 on create', createRequest, 409, 'already exists', {}, { kind: 'conflict' }],
     [
-      'a failed test in other words',
+      'a failed JSON Patch `test` (422 with empty details)',
+      patchRequest,
+      422,
+      GENERIC_422_MESSAGE,
+      {},
+      { kind: 'conflict' },
+    ],
+    [
+      'a failed JSON Patch `test` with another message',
       patchRequest,
       422,
       'testing value /metadata/uid failed',
@@ -215,8 +222,15 @@ describe('API server responses', () => {
       CAUSE,
       { kind: 'invalid', causes: [{ field: 'spec.replicas', message: 'must be positive' }] },
     ],
-    ['a 422 of a webhook', patchRequest, 422, 'admission webhook "x" denied the request', {}, { kind: 'invalid' }],
-    ['a 422 of a create', createRequest, 422, GENERIC_422_MESSAGE, {}, { kind: 'invalid' }],
+    [
+      'a 422 from an admission webhook',
+      patchRequest,
+      422,
+      'admission webhook "x" denied the request',
+      {},
+      { kind: 'invalid' },
+    ],
+    ['a 422 on create', createRequest, 422, GENERIC_422_MESSAGE, {}, { kind: 'invalid' }],
     ['a 404', patchRequest, 404, 'not found', {}, { kind: 'missing' }],
     ['a 403', patchRequest, 403, 'may not patch', {}, { kind: 'forbidden', message: 'may not patch' }],
     ['a 400', createRequest, 400, 'strict decoding error: unknown field "spec.x"', {}, { kind: 'invalid' }],
@@ -305,7 +319,7 @@ describe('watches', () => {
       (_request, response) =>
         response.end(`${JSON.stringify({ type: 'ERROR', object: buildStatusObject(410, 'old') })}\n`),
     ],
-    ['a refusal', (_request, response) => sendJson(response, buildStatusObject(403, 'no'), 403)],
+    ['a 403', (_request, response) => sendJson(response, buildStatusObject(403, 'no'), 403)],
     ['a broken connection', (request) => request.socket.destroy()],
   ])('a watch ends without throwing on %s', async (_name, handle) => {
     const { cluster } = await startMockApiServer(handle);

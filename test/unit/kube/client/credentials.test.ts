@@ -104,20 +104,12 @@ describe('loading the kubeconfig', () => {
   });
 
   test.each<[string, Partial<Parameters<typeof createClusterClient>[0]>, string]>([
-    [
-      'an unknown context names the known ones',
-      { kubeconfig: buildTestKubeconfig('https://a.example'), context: 'x' },
-      'main, other',
-    ],
-    ['a path that is not there', { kubeconfig: 'no/such/file' }, 'kubeconfig-missing'],
-    ['something that is no kubeconfig', { kubeconfig: 'a: 1\nb: 2\n' }, 'kubeconfig-wrong-content'],
-    ['something that is no YAML', { kubeconfig: '{ token: "s3cr3t"\n: [' }, 'kubeconfig-unreadable'],
-    ['a server that is no URL', { kubeconfig: buildTestKubeconfig('k8s') }, 'kubeconfig-server'],
-    [
-      'plain http to another machine',
-      { kubeconfig: buildTestKubeconfig('http://k8s.example') },
-      'kubeconfig-plain-http',
-    ],
+    ['an unknown context', { kubeconfig: buildTestKubeconfig('https://a.example'), context: 'x' }, 'main, other'],
+    ['a path that does not exist', { kubeconfig: 'no/such/file' }, 'kubeconfig-missing'],
+    ['YAML that is not a kubeconfig', { kubeconfig: 'a: 1\nb: 2\n' }, 'kubeconfig-wrong-content'],
+    ['invalid YAML', { kubeconfig: '{ token: "s3cr3t"\n: [' }, 'kubeconfig-unreadable'],
+    ['a server that is not a URL', { kubeconfig: buildTestKubeconfig('k8s') }, 'kubeconfig-server'],
+    ['plain HTTP to a remote host', { kubeconfig: buildTestKubeconfig('http://k8s.example') }, 'kubeconfig-plain-http'],
   ])('rejects an invalid kubeconfig without quoting its token: %s', (_name, options, expectedText) => {
     const message = getConnectError(options);
 
@@ -251,22 +243,22 @@ describe('kubeconfig credentials', () => {
   });
 
   test.each<[string, object, number | null]>([
-    ['a token with an end', { token: buildJwt({ exp: 2_000_000_000 }) }, 2_000_000_000_000],
-    ['a token without an end', { token: buildJwt({}) }, null],
-    ['a token that is no JWT', { token: 'abc' }, null],
+    ['a JWT with `exp`', { token: buildJwt({ exp: 2_000_000_000 }) }, 2_000_000_000_000],
+    ['a JWT without `exp`', { token: buildJwt({}) }, null],
+    ['a token that is not a JWT', { token: 'abc' }, null],
     [
-      'the id-token of OpenID Connect, which is not renewed',
+      'an OIDC id-token, which is not renewed',
       { 'auth-provider': { name: 'oidc', config: { 'id-token': buildJwt({ exp: 2_000_000_000 }) } } },
       2_000_000_000_000,
     ],
-    ['a plugin', { exec: { command: 'x' } }, null],
+    ['an exec plugin', { exec: { command: 'x' } }, null],
     [
       'a client certificate',
       { 'client-certificate-data': CLIENT_CERTIFICATE_DATA },
       Date.parse('2081-08-24T16:55:50Z'),
     ],
     [
-      'a plugin beside a certificate',
+      'an exec plugin and a client certificate',
       { exec: { command: 'x' }, 'client-certificate-data': CLIENT_CERTIFICATE_DATA },
       null,
     ],

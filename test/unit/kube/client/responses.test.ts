@@ -3,7 +3,7 @@ import { parseKubeStatus } from '../../../../src/kube/client/responses.ts';
 
 test.each([
   ['JSON', JSON.stringify({ env: [{ name: 'KEY', value: 'of "ours": \\' }], more: '"x'.repeat(300_000) })],
-  ['a map of Go', 'map[KEY:ours]'],
+  ['a Go map', 'map[KEY:ours]'],
 ])('strips an object that an API server error quotes as %s, and keeps the reason', (_, object) => {
   const errorText = `Invalid value: ${JSON.stringify(object)}: quantities must match`;
   const details = { causes: [{ field: 'patch', message: errorText }] };

@@ -56,27 +56,27 @@ interface MergeCase {
 // The expected values come from client-go v0.36.3, printed by a program that loads the same files with clientcmd's
 // default rules.
 const MERGE_CASES: Readonly<Record<string, MergeCase>> = {
-  'of two whole files the first counts': {
+  'the first of two complete files wins': {
     files: { a: buildFullKubeconfig('a'), b: buildFullKubeconfig('b') },
     list: ['a', 'b'],
     expected: ['a', 'a', 'a-token'],
   },
-  'a missing file is left out': {
+  'a missing file is skipped': {
     files: { b: buildFullKubeconfig('b') },
     list: ['gone', 'b'],
     expected: ['b', 'b', 'b-token'],
   },
-  'an empty file is left out': {
+  'an empty file is skipped': {
     files: { a: '', b: buildFullKubeconfig('b') },
     list: ['a', 'b'],
     expected: ['b', 'b', 'b-token'],
   },
-  'a file with nothing but a comment is left out': {
+  'a file with only a comment is skipped': {
     files: { a: '# nothing yet\n', b: buildFullKubeconfig('b') },
     list: ['a', 'b'],
     expected: ['b', 'b', 'b-token'],
   },
-  'clusters, users and contexts may be in files of their own': {
+  'clusters, users and contexts may be in separate files': {
     files: {
       a: KUBECONFIG_HEADER + buildClustersYaml('c', 'a'),
       b: KUBECONFIG_HEADER + buildUsersYaml('u', '{ token: t }'),
@@ -85,7 +85,7 @@ const MERGE_CASES: Readonly<Record<string, MergeCase>> = {
     list: ['a', 'b', 'c'],
     expected: ['a', 'shop', 't'],
   },
-  'the first current context that is set counts': {
+  'the first current-context that is set wins': {
     files: {
       a: KUBECONFIG_HEADER + buildContextsYaml('one', 'one'),
       b: buildFullKubeconfig('b', 'two'),
@@ -94,7 +94,7 @@ const MERGE_CASES: Readonly<Record<string, MergeCase>> = {
     list: ['a', 'b', 'c'],
     expected: ['b', 'b', 'b-token'],
   },
-  'an empty current context is none, and an entry of the first file counts all the same': {
+  'an empty current-context is ignored, but the first file’s entries still win': {
     files: {
       a: buildFullKubeconfig('a', 'one').replace(buildCurrentContextYaml('one'), buildCurrentContextYaml('""')),
       b: buildFullKubeconfig('b', 'two'),
@@ -102,17 +102,17 @@ const MERGE_CASES: Readonly<Record<string, MergeCase>> = {
     list: ['a', 'b'],
     expected: ['a', 'b', 'a-token'],
   },
-  'a current context may come before its context': {
+  'current-context may be in an earlier file than its context': {
     files: { a: KUBECONFIG_HEADER + buildCurrentContextYaml('two'), b: buildFullKubeconfig('b', 'two') },
     list: ['a', 'b'],
     expected: ['b', 'b', 'b-token'],
   },
-  'entries of one name are not mixed': {
+  'entries with the same name are not merged': {
     files: { a: KUBECONFIG_HEADER + buildUsersYaml('u', '{ username: x, password: z }'), b: buildFullKubeconfig('b') },
     list: ['a', 'b'],
     expected: ['b', 'b', null],
   },
-  'a context may lead to the cluster of another file': {
+  'a context may refer to a cluster in another file': {
     files: {
       a: KUBECONFIG_HEADER + buildContextsYaml('main', 'near', 'far') + buildCurrentContextYaml('main'),
       b: buildFullKubeconfig('b', 'main', 'far'),
@@ -120,18 +120,18 @@ const MERGE_CASES: Readonly<Record<string, MergeCase>> = {
     list: ['a', 'b'],
     expected: ['b', 'near', 'b-token'],
   },
-  'the context that is asked for wins': {
+  'an explicitly requested context wins': {
     files: { a: buildFullKubeconfig('a', 'one'), b: buildFullKubeconfig('b', 'two', 'd') },
     list: ['a', 'b'],
     context: 'two',
     expected: ['b', 'b', 'a-token'],
   },
-  'the last of two equal keys counts': {
+  'the last of two duplicate keys wins': {
     files: { a: buildFullKubeconfig('a').replace('{ token: a-token }', '{ token: a-token, token: b-token }') },
     list: ['a'],
     expected: ['a', 'a', 'b-token'],
   },
-  'the first of two documents counts': {
+  'the first of two YAML documents wins': {
     files: { a: `${buildFullKubeconfig('a')}---\n${buildFullKubeconfig('b')}` },
     list: ['a'],
     expected: ['a', 'a', 'a-token'],
@@ -143,7 +143,7 @@ const MERGE_CASES: Readonly<Record<string, MergeCase>> = {
     list: ['a'],
     expected: ['a', 'default', 't'],
   },
-  'an indent of all lines is none, whatever comes first': {
+  'a uniform indent is ignored, whichever key comes first': {
     files: {
       a: `  ${(buildClustersYaml('c', 'a') + buildContextsYaml('main', 'a') + buildUsersYaml('u', '{ token: t }') + buildCurrentContextYaml('main')).replaceAll('\n', '\n  ')}`,
     },
@@ -235,7 +235,7 @@ describe('kubeconfig sources', () => {
   test.each<[string, Readonly<Record<string, string>>, RegExp]>([
     ['is missing', {}, /^kubeconfig-missing: /],
     ['is empty', { file: '' }, /^kubeconfig-wrong-content: .*empty/],
-    ['is broken', { file: `${KUBECONFIG_HEADER}clusters: [` }, /^kubeconfig-unreadable: .*\$KUBECONFIG.*line 3/],
+    ['is invalid YAML', { file: `${KUBECONFIG_HEADER}clusters: [` }, /^kubeconfig-unreadable: .*\$KUBECONFIG.*line 3/],
   ])('does not fall back to the in-cluster config if the $KUBECONFIG file %s', (_name, files, pattern) => {
     const serviceAccount = createFolderWithFiles(serviceAccountFiles);
     const environment = { ...podEnvironment, KUBECONFIG: join(createFolderWithFiles(files), 'file') };

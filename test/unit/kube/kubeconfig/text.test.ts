@@ -23,29 +23,29 @@ const wrapLines = (text: string, width: number, separator: string): string =>
 
 describe('a kubeconfig that a shell or editor has mangled', () => {
   test.each<[string, string]>([
-    ['as it is', KUBECONFIG_YAML],
-    ['with spaces, newlines and a byte-order mark around', `\uFEFF\n ${KUBECONFIG_YAML}\n\n`],
+    ['unchanged', KUBECONFIG_YAML],
+    ['with surrounding spaces, newlines and a byte-order mark', `\uFEFF\n ${KUBECONFIG_YAML}\n\n`],
     ['in single quotes', `'${KUBECONFIG_YAML}'`],
-    ['in double quotes, with what was in it left alone', `"${KUBECONFIG_YAML}"`],
+    ['in double quotes, with unescaped content', `"${KUBECONFIG_YAML}"`],
     ['as a JSON string', JSON.stringify(KUBECONFIG_YAML)],
     ['as printf %q writes it', `$'${KUBECONFIG_YAML.replaceAll("'", "\\'").replaceAll('\n', '\\n')}'`],
     ['as terraform output prints it', `<<EOT\n${KUBECONFIG_YAML}\n\nEOT`],
     ['as terraform output prints it, in base64', toBase64(`<<EOT\n${KUBECONFIG_YAML}\n\nEOT\n`)],
-    ['with \\n written out', KUBECONFIG_YAML.replaceAll('\n', '\\n')],
-    ['with \\r\\n written out', KUBECONFIG_YAML.replaceAll('\n', '\\r\\n')],
-    ['with the indent of a workflow, of which the first line lost its own', KUBECONFIG_YAML.replaceAll('\n', '\n    ')],
+    ['with a literal \\n for each newline', KUBECONFIG_YAML.replaceAll('\n', '\\n')],
+    ['with a literal \\r\\n for each newline', KUBECONFIG_YAML.replaceAll('\n', '\\r\\n')],
+    ['with a workflow’s indent on all lines but the first', KUBECONFIG_YAML.replaceAll('\n', '\n    ')],
     ['as base64', toBase64(KUBECONFIG_YAML)],
     ['as base64 of a text that ends with a newline', toBase64(`${KUBECONFIG_YAML}\n`)],
     ['as base64, 76 characters a line', wrapLines(toBase64(KUBECONFIG_YAML), 76, '\n')],
     ['as base64 with Windows newlines', wrapLines(toBase64(KUBECONFIG_YAML), 64, '\r\n')],
     ['as base64 whose newlines became spaces', wrapLines(toBase64(KUBECONFIG_YAML), 64, ' ')],
-    ['as base64 whose newlines were written out', wrapLines(toBase64(KUBECONFIG_YAML), 64, '\\n')],
-    ['as base64 for URLs', Buffer.from(KUBECONFIG_YAML).toString('base64url')],
+    ['as base64 with a literal \\n for each newline', wrapLines(toBase64(KUBECONFIG_YAML), 64, '\\n')],
+    ['as base64url', Buffer.from(KUBECONFIG_YAML).toString('base64url')],
     ['as base64 without its padding', toBase64(KUBECONFIG_YAML).replace(/=+$/, '')],
     ['as base64 in quotes', `"${toBase64(KUBECONFIG_YAML)}"`],
-    ['as base64 that a shell marked as a line without an end', `${toBase64(KUBECONFIG_YAML)}%`],
-    ['as base64 twice, out of a Secret', toBase64(toBase64(KUBECONFIG_YAML))],
-    ['as base64 of UTF-16, as PowerShell has it', toBase64(toUtf16(KUBECONFIG_YAML))],
+    ['as base64 with zsh’s trailing %', `${toBase64(KUBECONFIG_YAML)}%`],
+    ['as base64 twice, as copied from a Secret', toBase64(toBase64(KUBECONFIG_YAML))],
+    ['as base64 of UTF-16, as PowerShell encodes it', toBase64(toUtf16(KUBECONFIG_YAML))],
     ['as base64 of UTF-16 with a byte-order mark', toBase64(toUtf16(`\uFEFF${KUBECONFIG_YAML}`))],
     ['as base64 of a text with a byte-order mark', toBase64(`\uFEFF${KUBECONFIG_YAML}`)],
   ])('recovers a YAML kubeconfig given %s', (_name, input) => {
@@ -53,7 +53,7 @@ describe('a kubeconfig that a shell or editor has mangled', () => {
   });
 
   test.each<[string, string]>([
-    ['as it is', KUBECONFIG_JSON],
+    ['unchanged', KUBECONFIG_JSON],
     ['in quotes', `'${KUBECONFIG_JSON}'`],
     ['with its quotes escaped', KUBECONFIG_JSON.replaceAll('\\', '\\\\').replaceAll('"', '\\"')],
     ['as a JSON string', JSON.stringify(KUBECONFIG_JSON)],
@@ -71,15 +71,15 @@ describe('a kubeconfig that a shell or editor has mangled', () => {
 
 describe('a kubeconfig that cannot be recovered', () => {
   test.each<[string, string, string]>([
-    ['lost newlines', KUBECONFIG_YAML.replaceAll(/\s+/g, ' '), 'line breaks were lost'],
-    ['newlines that were cut out', KUBECONFIG_YAML.replaceAll('\n', ''), 'line breaks were lost'],
+    ['newlines replaced by spaces', KUBECONFIG_YAML.replaceAll(/\s+/g, ' '), 'line breaks were lost'],
+    ['newlines removed', KUBECONFIG_YAML.replaceAll('\n', ''), 'line breaks were lost'],
     ['base64 of a text without newlines', toBase64(KUBECONFIG_YAML.replaceAll(/\s+/g, ' ')), 'line breaks were lost'],
     ['lost quotes', KUBECONFIG_JSON.replaceAll('"', ''), 'JSON quotes were stripped'],
     ['a token', `eyJhbGciOiJSUzI1NiJ9.${'a'.repeat(300)}.c2ln`, 'a bare token'],
     ['a certificate', '-----BEGIN CERTIFICATE-----\nMII\n-----END CERTIFICATE-----', 'a certificate or key'],
     ['base64 of something else', toBase64(Buffer.alloc(200, 0xfe)), 'looks like base64'],
-    ['the end of base64', toBase64(KUBECONFIG_YAML).slice(101), 'looks like base64'],
-    ['anything that is too long', 'x/y.z/'.repeat(1_000), 'too long to be a path'],
+    ['base64 with its start cut off', toBase64(KUBECONFIG_YAML).slice(101), 'looks like base64'],
+    ['text that is too long for a path', 'x/y.z/'.repeat(1_000), 'too long to be a path'],
   ])('explains the likely cause of a damaged kubeconfig: %s', (_name, input, expectedText) => {
     expect(classifyKubeconfigInput(input)).toEqual({ kind: 'damaged', why: expect.stringContaining(expectedText) });
   });

@@ -105,7 +105,7 @@ describe('YAML syntax in manifests', () => {
       'a: {b: 1, <<: [{b: 2, c: 2}, {b: 3, c: 3, d: 3}], d: 4}',
       { b: 2, c: 2, d: 4 },
     ],
-    ['a quoted `<<`, which is no merge', 'a: {"<<": {b: 1}}', { '<<': { b: 1 } }],
+    ['a quoted `<<`, which is not a merge', 'a: {"<<": {b: 1}}', { '<<': { b: 1 } }],
     ['an anchor name that is used twice', 'a: [&x 1, &y [*x], &x 2, *y, *x]', [1, [1], 2, [1], 2]],
   ])('parses a manifest as kubectl does: %s', (_name, field, value) =>
     expect(readManifestValues(`spec:\n  ${field}`)).toEqual([{ spec: { a: value } }]),

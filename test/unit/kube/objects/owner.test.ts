@@ -35,40 +35,44 @@ describe('the tool that manages a Deployment', () => {
     ],
     ['Argo CD by its own label', { labels: { 'argocd.argoproj.io/instance': 'shop' } }, 'the Argo CD Application shop'],
     [
-      'an ApplicationSet, where the labels tell it',
+      'an ApplicationSet, by its label',
       { ...ARGO_DEPLOYMENT_METADATA, labels: { 'argocd.argoproj.io/application-set-name': 'all-shops' } },
       'the Argo CD Application shop-prod (ApplicationSet all-shops)',
     ],
     ['a Flux Kustomization', KUSTOMIZATION_METADATA, 'the Flux Kustomization flux-system/apps'],
     [
-      'a Flux HelmRelease before the Helm release that it makes',
+      'a Flux HelmRelease, in preference to its Helm release',
       HELM_RELEASE_METADATA,
       'the Flux HelmRelease shop/checkout',
     ],
-    ['Config Sync of GKE', CONFIG_SYNC, 'Config Sync'],
+    ['GKE Config Sync', CONFIG_SYNC, 'Config Sync'],
     [
-      'nobody, where Config Sync leaves the object alone',
+      'no tool, if Config Sync is told to ignore the object',
       { annotations: { ...CONFIG_SYNC.annotations, 'client.lifecycle.config.k8s.io/mutation': 'ignore' } },
       null,
     ],
     ['a Helm release', HELM_CLI_METADATA, 'the Helm release shop/checkout'],
     [
-      'a controller that writes the image',
+      'Argo CD as the image’s field manager',
       { managedFields: [buildManagedFieldsEntry('argocd-controller', MANAGED_DEPLOYMENT_FIELDS)] },
       'Argo CD',
     ],
     [
-      'a controller of Flux that writes the image',
+      'Flux as the image’s field manager',
       { managedFields: [buildManagedFieldsEntry('kustomize-controller', MANAGED_DEPLOYMENT_FIELDS)] },
       "Flux's kustomize-controller",
     ],
-    ['nobody', {}, null],
+    ['no tool, without any metadata', {}, null],
     [
-      'kubectl, which does nothing by itself',
+      'no tool, if the field manager is kubectl',
       { managedFields: [buildManagedFieldsEntry('kubectl-client-side-apply', MANAGED_DEPLOYMENT_FIELDS)] },
       null,
     ],
-    ['an autoscaler', { managedFields: [buildManagedFieldsEntry('keda-operator', MANAGED_REPLICAS_FIELD)] }, null],
+    [
+      'no tool, if an autoscaler manages only the replicas',
+      { managedFields: [buildManagedFieldsEntry('keda-operator', MANAGED_REPLICAS_FIELD)] },
+      null,
+    ],
   ])('identifies the tool that manages a Deployment: %s', (_, metadata, expected) => {
     expect(describeDeploymentManager(metadata)).toBe(expected);
   });

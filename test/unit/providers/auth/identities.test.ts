@@ -73,12 +73,22 @@ describe('AWS login after aws-actions/configure-aws-credentials', () => {
   const KNOWN_EXPIRY = [{ at: Date.parse(NOON), isKnown: true }];
 
   test.each([
-    ['of a user never end', 'aws', { ...USER_KEYS, AWS_SESSION_TOKEN: '' }, []],
-    ['of a session are taken to end in an hour', 'aws', SESSION_KEYS, ASSUMED_EXPIRY],
-    ['of a role that does not trust the job do too', 'aws', { ...SESSION_KEYS, ...RUNNER_OIDC_ENV }, ASSUMED_EXPIRY],
-    ['end when the workflow says', `aws expires="${NOON}"`, SESSION_KEYS, KNOWN_EXPIRY],
-    ['end when their variable says', 'aws', { ...SESSION_KEYS, AWS_CREDENTIAL_EXPIRATION: NOON }, KNOWN_EXPIRY],
-    ['are those of the profile that is named', 'aws region=eu-west-1', { HOME: '/h', AWS_PROFILE: 'dev' }, []],
+    ['of an IAM user never expire', 'aws', { ...USER_KEYS, AWS_SESSION_TOKEN: '' }, []],
+    ['of a session are assumed to expire in an hour', 'aws', SESSION_KEYS, ASSUMED_EXPIRY],
+    [
+      'of a role that does not trust the job are assumed to expire in an hour',
+      'aws',
+      { ...SESSION_KEYS, ...RUNNER_OIDC_ENV },
+      ASSUMED_EXPIRY,
+    ],
+    ['expire at the time in `expires`', `aws expires="${NOON}"`, SESSION_KEYS, KNOWN_EXPIRY],
+    [
+      'expire at the time in AWS_CREDENTIAL_EXPIRATION',
+      'aws',
+      { ...SESSION_KEYS, AWS_CREDENTIAL_EXPIRATION: NOON },
+      KNOWN_EXPIRY,
+    ],
+    ['come from the profile in AWS_PROFILE', 'aws region=eu-west-1', { HOME: '/h', AWS_PROFILE: 'dev' }, []],
   ])('AWS keys %s', async (_name, text, environment, expiries) => {
     const profiles =
       '[dev2]\naws_session_token = other\n[dev]\r\naws_access_key_id = ID-OF-JOB\r\naws_secret_access_key=secret-of-job';

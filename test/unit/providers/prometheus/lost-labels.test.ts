@@ -33,10 +33,10 @@ describe("a canary whose counters have different labels than stable's", () => {
   });
 
   test.each([
-    ['it has the label and did not fail', 'r{code="200"} 90\n', 'r{code="200"} 4\n', SELECTORS],
-    ['only failures have it', 'r 90\nr{code="500"} 1\n', 'r 4\n', SELECTORS],
-    ['failures are all but some words', 'r{code="200"} 9\n', 'r 4\n', { ...SELECTORS, failures: 'r{code!="200"}' }],
-    ['failures have a counter of their own', 'r{code="200"} 9\n', 'r 4\n', { ...SELECTORS, failures: 'f{code="5"}' }],
+    ['the canary has the status label and no failures', 'r{code="200"} 90\n', 'r{code="200"} 4\n', SELECTORS],
+    ['only failure series have the status label', 'r 90\nr{code="500"} 1\n', 'r 4\n', SELECTORS],
+    ['`failures` uses a negative matcher', 'r{code="200"} 9\n', 'r 4\n', { ...SELECTORS, failures: 'r{code!="200"}' }],
+    ['`failures` is a separate counter', 'r{code="200"} 9\n', 'r 4\n', { ...SELECTORS, failures: 'f{code="5"}' }],
   ])("accepts the canary's counters if %s", async (_, stable, canary, selectors) => {
     expect(await sampleCanary(stable, canary, selectors)).toMatchObject({ kind: 'counters' });
   });

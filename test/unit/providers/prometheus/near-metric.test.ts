@@ -37,10 +37,10 @@ const getMissingMetricAdvice = async (metric: string, runQuery: RunQuery): Promi
 };
 
 test.each([
-  ['with another word', 'https_requests_total'],
-  ['with a letter too few', 'http_request_total'],
-  ['without its end', 'http_requests'],
-  ['without its beginning', 'requests_total'],
+  ['with a wrong word', 'https_requests_total'],
+  ['with a missing letter', 'http_request_total'],
+  ['without its suffix', 'http_requests'],
+  ['without its prefix', 'requests_total'],
 ])('suggests the intended metric for a name %s', async (_, misspeltName) => {
   const runQuery = createQueryRunnerWithMetrics('http_requests_total', 'http_response_size_bytes', 'up');
 

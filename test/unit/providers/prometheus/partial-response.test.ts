@@ -20,16 +20,19 @@ describe('partial Prometheus responses', () => {
       'failed to receive any data in 30s from Addr: 10.0.0.1:10901: context canceled',
     ],
     ['Thanos, with no store left', 'No StoreAPIs matched for this query'],
-    ['Thanos, below another', 'remote query warning (10.0.0.1:10901): receive series from Addr: 10.0.0.2:10901: EOF'],
-    ['Cortex, without a zone', 'query result may contain partial data'],
-    ['Prometheus, with a remote store that fails', 'error sending request: Post "http://10.0.0.1/api/v1/read": EOF'],
-    ['Prometheus, cut by a limit', 'results truncated due to limit'],
     [
-      'PromQL, which left out series of two kinds',
+      'Thanos, behind another Thanos',
+      'remote query warning (10.0.0.1:10901): receive series from Addr: 10.0.0.2:10901: EOF',
+    ],
+    ['Cortex, without a zone', 'query result may contain partial data'],
+    ['Prometheus, with a failing remote read', 'error sending request: Post "http://10.0.0.1/api/v1/read": EOF'],
+    ['Prometheus, truncated by a limit', 'results truncated due to limit'],
+    [
+      'PromQL, which dropped a mix of histograms and floats',
       'PromQL warning: encountered a mix of histograms and floats for metric name "latency" (1:5)',
     ],
     [
-      'PromQL, which left out buckets without a bound',
+      'PromQL, which dropped buckets without `le`',
       'PromQL warning: bucket label "le" is missing or has a malformed value of "" for metric name "latency" (1:25)',
     ],
   ])('reports a partial response for the warning of %s', (_source, warning) => {

@@ -17,7 +17,7 @@ describe('a query whose selector has no series', () => {
   test.each([
     ['other series of its metric', 'errors_total{pod="c-1",kind="mild"} 1', 60_000],
     ['`up`', 'up{pod="c-1"} 1', 60_000],
-    ['no series of other pods', 'up{pod="other"} 1', null],
+    ['the version’s own pods only', 'up{pod="other"} 1', null],
   ])('takes the scrape interval from %s', async (_, exposition, interval) => {
     const { scrapeIntervalMs } = await createInMemoryPrometheus(buildSamplesFromExposition(exposition)).source.check(
       [BOUND_QUERY],

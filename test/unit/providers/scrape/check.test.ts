@@ -49,8 +49,8 @@ describe('pre-flight check of scraped pods', () => {
   test.each<[string, string, string[], string[]]>([
     ['no such metric', 'http_request_total{pod=~"s-.*"}', ['"http_request_total"'], ['"http_requests_total"']],
     ['missing labels', 'http_requests_total{job="shop", status="200"}', ['job, status', EXAMPLE], ['job', 'instance']],
-    ['other values', 'http_requests_total{code="204"}', ['{code="204"}', EXAMPLE], []],
-    ['a name that is open', '{__name__=~"x.*"}', ['{__name__=~"x.*"}'], []],
+    ['unmatched label values', 'http_requests_total{code="204"}', ['{code="204"}', EXAMPLE], []],
+    ['a regex for the metric name', '{__name__=~"x.*"}', ['{__name__=~"x.*"}'], []],
   ])('explains a selector that matches no scraped series: %s', async (_name, requests, messageFragments, advice) => {
     const { findings } = await runScrapeCheck({ 's-1': formatRequestsTotal(1) }, [buildPodCounterQuery({ requests })]);
 

@@ -163,9 +163,9 @@ describe('a counter merged from Prometheus and direct scrapes', () => {
   });
 
   test.each([
-    ['goes on from the store when its pod is silent', { 15: 5, 30: 9 }, { 15: 5, 20: 7, 30: 9 }],
-    ["does not fall because the store's clock is ahead", { 22: 6, 37: 9 }, { 20: 7, 37: 9 }],
-    ['falls when its pod began anew', { 45: 2 }, { 20: 7, 45: 2 }],
+    ['continues from Prometheus when its pod does not respond', { 15: 5, 30: 9 }, { 15: 5, 20: 7, 30: 9 }],
+    ['does not decrease if Prometheus’s clock is ahead', { 22: 6, 37: 9 }, { 20: 7, 37: 9 }],
+    ['resets when its pod restarts', { 45: 2 }, { 20: 7, 45: 2 }],
   ])('a merged counter %s, and keeps its first series id', (_, stored, merged) => {
     const merge = createSampleMerger();
     merge(

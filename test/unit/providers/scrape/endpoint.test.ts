@@ -80,14 +80,18 @@ describe('resolvePodMetricsEndpoint', () => {
   });
 
   test.each<[string, Readonly<Record<string, string>>, string]>([
-    ['does not want it', { scrape: 'false', port: '80' }, 'Pod s-1 has the annotation prometheus.io/scrape: "false".'],
     [
-      'names a strange scheme',
+      'has scraping turned off',
+      { scrape: 'false', port: '80' },
+      'Pod s-1 has the annotation prometheus.io/scrape: "false".',
+    ],
+    [
+      'has an unsupported scheme',
       { port: '80', scheme: 'file' },
       'Pod s-1: the scheme "file" is not supported. Use http or https.',
     ],
     ['has a port that is too high', { port: '70000' }, 'Pod s-1: 70000 is not a valid port.'],
-    ['has no port', { port: '0' }, 'Pod s-1: 0 is not a valid port.'],
+    ['has port 0', { port: '0' }, 'Pod s-1: 0 is not a valid port.'],
   ])('finds no metrics endpoint on a pod that %s', (_name, settings, problem) => {
     const annotations = Object.fromEntries(
       Object.entries(settings).map(([name, value]) => [`prometheus.io/${name}`, value]),

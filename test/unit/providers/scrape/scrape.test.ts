@@ -251,15 +251,15 @@ describe('missing scrape data', () => {
   });
 
   test.each<[string, MetricsEndpointResponse, string]>([
-    ['refuse', { kind: 'unreachable', message: 'connection refused' }, 's-1: connection refused'],
-    ['answer with an error', { status: 500, body: '' }, 's-1: HTTP 500'],
-    ['lead elsewhere', { status: 302, body: '' }, 's-1: HTTP 302: redirects are not followed'],
+    ['refuse the connection', { kind: 'unreachable', message: 'connection refused' }, 's-1: connection refused'],
+    ['respond with an error', { status: 500, body: '' }, 's-1: HTTP 500'],
+    ['redirect', { status: 302, body: '' }, 's-1: HTTP 302: redirects are not followed'],
     [
-      'send something else',
+      'return HTML',
       '<html>',
       's-1: the response is not valid metrics: line 1 is not a valid sample in the Prometheus text format',
     ],
-    ['must not be asked', { kind: 'forbidden', message: 'pods/proxy: no' }, 's-1: pods/proxy: no'],
+    ['are forbidden by RBAC', { kind: 'forbidden', message: 'pods/proxy: no' }, 's-1: pods/proxy: no'],
   ])('returns an error, not zero, if all pods %s', async (_name, response, expectedText) => {
     const { source } = createScraperWithResponses({ 's-1': response, 's-2': response });
 

@@ -136,8 +136,8 @@ describe('combineMetricsProviders', () => {
   });
 
   test.each([
-    ['without a store', null],
-    ['beside a store that has it no better', createFakePrometheus([])],
+    ['without a metrics provider', null],
+    ['with a metrics provider that lacks the series too', createFakePrometheus([])],
   ])('scrapes pods every second even if the failure series does not exist yet, %s', async (_, store) => {
     const world = createTwoPodFixture();
     const source = combineMetricsProviders(

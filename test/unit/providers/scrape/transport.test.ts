@@ -66,8 +66,8 @@ describe("choosing between the pod IP and the API server's proxy", () => {
   test.each<[string, HttpResult]>([
     ['another process', buildHttpResponse(formatMetricsWithStartTime(6))],
     ['another app', buildHttpResponse('go_goroutines 1\nother_total 2\n')],
-    ['a portal', buildHttpResponse('<html>log in</html>')],
-    ['a page without metrics', buildHttpResponse('')],
+    ['a login page', buildHttpResponse('<html>log in</html>')],
+    ['empty', buildHttpResponse('')],
     ['a redirect', buildHttpResponse('', 302)],
     ['an error', buildHttpResponse(formatMetricsWithStartTime(5), 404)],
   ])('uses the pod proxy if the response at the pod IP is %s', async (_name, directResponse) => {

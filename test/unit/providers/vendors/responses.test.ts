@@ -85,7 +85,7 @@ describe('a vendor response with HTTP 200', () => {
       (body) => ({ MetricDataResults: (body['MetricDataResults'] as JsonBody[]).toSpliced(1, 1) }),
       UNREACHABLE,
     ],
-    ['datadog', 'an error beside `ok`', addBodyFields({ error: 'Query timed out' }), INVALID],
+    ['datadog', 'an error despite `ok`', addBodyFields({ error: 'Query timed out' }), INVALID],
     [
       'dynatrace',
       'an unknown warning on an empty result',

@@ -72,14 +72,14 @@ describe('scaling the canary ahead of the next step', () => {
   });
 
   test.each([
-    ['where pods are the weight', { abilities: POD_SPLIT_CAPABILITIES }, {}],
+    ['if pod counts set the weight', { abilities: POD_SPLIT_CAPABILITIES }, {}],
     [
-      'where somebody has to approve',
+      'if the step needs approval',
       { steps: buildStepsWithInterval(30_000).map((step) => ({ ...step, approval: true })) },
       {},
     ],
     [
-      'where the job ends at this weight',
+      'if the job ends at this weight',
       { conduct: { ...UNGATED_ROLLOUT_POLICY, until: { kind: 'weight', weight: 2_000 } } },
       {},
     ],

@@ -47,20 +47,23 @@ describe('drain detection for a canary with only `query` metrics', () => {
   });
 
   test.each([
-    ['after one quiet scrape', [buildCounterSeries('a', ...BUSY_COUNTER_VALUES, 260, 260)]],
+    ['after only one scrape without requests', [buildCounterSeries('a', ...BUSY_COUNTER_VALUES, 260, 260)]],
     [
-      'while another pod still answers',
+      'while another pod still gets requests',
       [
         buildCounterSeries('a', ...BUSY_COUNTER_VALUES, 260, 260, 260),
         buildCounterSeries('b', ...BUSY_COUNTER_VALUES, 260, 270, 280),
       ],
     ],
     [
-      'while a pod that was busy is not told of',
+      'while a pod that was busy has no new samples',
       [buildCounterSeries('a', ...BUSY_COUNTER_VALUES, 260, 260, 260), buildCounterSeries('b', ...BUSY_COUNTER_VALUES)],
     ],
-    ['by a counter that rises now and then', [buildCounterSeries('a', 0, 0, 100, 100, 200, 200, 200, 200, 200)]],
-    ['by so few requests that their absence may be chance', [buildCounterSeries('a', 0, 1, 2, 3, 4, 5, 5, 5, 5)]],
+    [
+      'from a counter that only updates every few scrapes',
+      [buildCounterSeries('a', 0, 0, 100, 100, 200, 200, 200, 200, 200)],
+    ],
+    ['if there were so few requests that a gap may be chance', [buildCounterSeries('a', 0, 1, 2, 3, 4, 5, 5, 5, 5)]],
     ['without any series', []],
   ])('does not confirm the drain %s', (_, series) => {
     expect(isCanaryDrained(...series)).toBe(false);

@@ -27,9 +27,9 @@ const buildBucketedSample = (arm: VersionRole, failures: readonly number[]): Sam
 
 describe('the metrics provider’s time bucket in which a rollout begins', () => {
   test.each([
-    ['is left out after a canary that failed in the one before', [150, 100, 0], 'pass'],
-    ['does not hide the next', [150, 100, 150], 'failed'],
-    ['counts where no canary failed before', [0, 100, 0], 'failed'],
+    ['is skipped if an earlier canary failed in the bucket before it', [150, 100, 0], 'pass'],
+    ['does not hide failures in the next bucket', [150, 100, 150], 'failed'],
+    ['counts if no earlier canary failed', [0, 100, 0], 'failed'],
   ])('the rollout’s first time bucket %s', (_is, failures, verdict) => {
     const rollout = withCurrentStep(
       buildRolloutAtFirstWeight({ metrics: [{ ...COUNTED_ERROR_METRIC, store: DATADOG_PROVIDER }] }),

@@ -7,7 +7,7 @@ const buildPromoteCommandOptions = (at: number) => ({ commands: [{ at, name: 'pr
 
 test.each([
   ['before the canary has any traffic', 1_000],
-  ['as soon as it has some', 3_800],
+  ['as soon as the canary has traffic', 3_800],
 ])('a `promote` sent %s skips the steps, but not the canary analysis', (_, at) => {
   const badRollout = runSimulatedRollout(
     buildThreeStepPlan(),

@@ -49,13 +49,13 @@ describe('the canary’s observed share of requests', () => {
   // At 50%, the tolerance is 6.75 points. Four standard errors of 10,000 requests are 2 points, raised to the minimum
   // of 3, and the scrapes add 3.75.
   test.each([
-    ['as asked is fine', 5_000, 5_000, 5_000, null],
-    ['within the tolerance is fine', 5_000, 5_674, 4_326, null],
+    ['equal to the weight is accepted', 5_000, 5_000, 5_000, null],
+    ['within the tolerance is accepted', 5_000, 5_674, 4_326, null],
     ['above the tolerance is not confirmed', 5_000, 5_676, 4_324, 'weight-not-confirmed'],
-    ['far below is fine: traffic may reach stable outside the route', 5_000, 1, 9_999, null],
-    ['of nothing is not confirmed where 20 requests were due', 5_000, 0, 40, 'weight-not-confirmed'],
-    ['of nothing is fine where fewer were due', 5_000, 0, 39, null],
-    ['of one in very many is not nothing', 500, 1, 10_000_000, null],
+    ['far below the weight is accepted, because traffic may bypass the route', 5_000, 1, 9_999, null],
+    ['of zero is not confirmed if 20 requests were expected', 5_000, 0, 40, 'weight-not-confirmed'],
+    ['of zero is accepted if fewer than 20 requests were expected', 5_000, 0, 39, null],
+    ['of one request in ten million does not count as zero', 500, 1, 10_000_000, null],
     ['of few requests has a wide tolerance', 500, 2, 8, null],
   ])('an observed share %s', (_, weight, canary, stable, code) => {
     expect(findMetricFailure(buildStepEndWithShare(weight, canary, stable), SIMULATION_START)?.code ?? null).toBe(code);
@@ -91,17 +91,27 @@ describe('draining the canary', () => {
   };
 
   test.each([
-    ['is over after two scrapes without a request', idleMetric, 100, null],
-    ['is not after one', { ...idleMetric, quietScrapes: 1 }, 100, 'the canary to drain'],
-    ['is not held up by a request before them', { ...idleMetric, share: { canary: 1, stable: 9 } }, 100, null],
-    ['is not seen without data', { ...idleMetric, noDataSince: SIMULATION_START }, 100, 'the canary to drain'],
+    ['ends after two scrapes without a request', idleMetric, 100, null],
     [
-      'waits out its time without data',
+      'continues after only one scrape without a request',
+      { ...idleMetric, quietScrapes: 1 },
+      100,
+      'the canary to drain',
+    ],
+    [
+      'is not delayed by a request before the two idle scrapes',
+      { ...idleMetric, share: { canary: 1, stable: 9 } },
+      100,
+      null,
+    ],
+    ['is not confirmed without data', { ...idleMetric, noDataSince: SIMULATION_START }, 100, 'the canary to drain'],
+    [
+      'lasts the full `drain` time without data',
       { ...idleMetric, noDataSince: SIMULATION_START },
       29_999,
       'the canary to drain',
     ],
-    ['is over when its time is', { ...idleMetric, noDataSince: SIMULATION_START }, 30_000, null],
+    ['ends when the `drain` time is over', { ...idleMetric, noDataSince: SIMULATION_START }, 30_000, null],
   ])('the canary’s drain %s', (_, metric, elapsedMs, waitingFor) => {
     expect(describeDrainWait(buildDrainingRollout(metric), SIMULATION_START + elapsedMs)).toBe(waitingFor);
   });

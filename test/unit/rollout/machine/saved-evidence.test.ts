@@ -152,14 +152,14 @@ const NO_REQUESTS = { requests: 0, failures: 0 };
 
 describe('validation of saved evidence', () => {
   test.each([
-    ['a logarithm beyond all numbers', `${STREAM_PATH}.evidence.starts.0.logs.0`, '1e999'],
-    ['no number of requests', `${STREAM_PATH}.evidence.subject.requests`, null],
-    ['less than no failures', `${STREAM_PATH}.pending.canary.failures`, -1],
-    ['a bound that is a text', `${STREAM_PATH}.bound`, '0.5'],
+    ['an infinite log-likelihood', `${STREAM_PATH}.evidence.starts.0.logs.0`, '1e999'],
+    ['a null request count', `${STREAM_PATH}.evidence.subject.requests`, null],
+    ['a negative failure count', `${STREAM_PATH}.pending.canary.failures`, -1],
+    ['a bound that is a string', `${STREAM_PATH}.bound`, '0.5'],
     ['no evidence', `${STREAM_PATH}.evidence`, null],
     ['starts without counts', `${STREAM_PATH}.evidence.starts`, [{ step: 0, logs: [] }]],
-    ['more logarithms than steps can bring', `${STREAM_PATH}.evidence.floor`, Array.from({ length: 10_001 }, () => 0)],
-    ['evidence about nobody', 'metrics.0.subject', 'router'],
+    ['too many log-likelihood entries', `${STREAM_PATH}.evidence.floor`, Array.from({ length: 10_001 }, () => 0)],
+    ['an unknown metric subject', 'metrics.0.subject', 'router'],
   ])('rejects a saved state that has %s', (_, path, value) => {
     expect(deserialiseRollout(serialiseWithChange(path, value), CHECKOUT_STATE_BOUNDS)).toMatchObject({
       kind: 'unreadable',

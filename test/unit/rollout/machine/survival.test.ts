@@ -262,9 +262,9 @@ describe('an unreachable canary that has traffic', () => {
 });
 
 test.each([
-  ['goes on where a write was refused', 'refused-by-cluster', null, 'stable-ready'],
-  ['goes on where somebody cancelled', 'cancelled', null, 'stable-ready'],
-  ['stays where a metric spoke against the updated stable', 'promote-failed', 'errors', 'keep-canary'],
+  ['continues if a write was rejected', 'refused-by-cluster', null, 'stable-ready'],
+  ['continues if the run was cancelled', 'cancelled', null, 'stable-ready'],
+  ['keeps the canary if the updated stable failed a metric', 'promote-failed', 'errors', 'keep-canary'],
 ] as const)('a reopened promotion that halted with the canary serving %s', (_what, code, metric, stage) => {
   const returning = findFirstSimulatedState(({ stage: { name } }) => name === 'return-some');
   const kept: Rollout = {

@@ -26,10 +26,10 @@ describe('findDriftedStableImage', () => {
   test.each([
     ['is the same', { one: null }, { one: null }],
     ['is the same on several platforms', { one: 'amd64', two: 'arm64' }, { one: 'amd64', two: 'arm64' }],
-    ['has one name for all platforms', { one: 'amd64 arm64' }, { one: 'amd64' }],
-    ['ran where the canary never did', { one: 'amd64', two: 'arm64' }, { one: 'amd64' }],
-    ['is not told', {}, { one: null }],
-    ['cannot be compared, as the canary’s is not told', { one: null }, {}],
+    ['has one digest for all platforms', { one: 'amd64 arm64' }, { one: 'amd64' }],
+    ['also ran on a platform that the canary did not', { one: 'amd64', two: 'arm64' }, { one: 'amd64' }],
+    ['has no known digest', {}, { one: null }],
+    ['cannot be compared, because the canary’s digest is unknown', { one: null }, {}],
   ])('reports no tag drift if stable’s image %s', (_, stable, canary) => {
     expect(findDriftedStableImage(buildObservation(stable, canary))).toBeNull();
   });
@@ -39,7 +39,7 @@ describe('findDriftedStableImage', () => {
     ['it ran on the canary’s platform', { one: 'amd64', two: 'amd64' }, { one: 'amd64' }],
     ['it ran on the canary’s platform among others', { two: 'amd64 arm64' }, { one: 'arm64' }],
     ['its own platform is not known', { two: null }, { one: 'amd64' }],
-    ['some of the canary’s may have run anywhere', { two: 'arm64' }, { one: 'amd64', three: null }],
+    ['some canary pods ran on an unknown platform', { two: 'arm64' }, { one: 'amd64', three: null }],
   ])('reports tag drift if stable runs a different image and %s', (_, stable, canary) => {
     expect(findDriftedStableImage(buildObservation(stable, canary))).toBe('two');
   });
@@ -52,22 +52,22 @@ describe('the forms in which nodes report an image ID', () => {
     ['another repository', `docker.io/acme/checkout@${DIGEST}`, `ghcr.io/acme/checkout@${DIGEST}`],
     ['a mirror with a port', `mirror.example:5000/checkout@${DIGEST}`, `ghcr.io/acme/checkout@${DIGEST}`],
     [
-      'the form that older states have',
+      'the docker-pullable:// form in older saved states',
       `docker-pullable://ghcr.io/acme/checkout@${DIGEST}`,
       `ghcr.io/acme/checkout@${DIGEST}`,
     ],
-    ['no name at all', `docker://${DIGEST}`, DIGEST],
-    ['a bare number', DIGEST.slice('sha256:'.length), DIGEST],
-    ['the image’s own id, which is its manifest’s', DIGEST, `ghcr.io/acme/checkout@${DIGEST}`],
+    ['no repository name', `docker://${DIGEST}`, DIGEST],
+    ['a digest without its sha256: prefix', DIGEST.slice('sha256:'.length), DIGEST],
+    ['an image ID that equals the manifest digest', DIGEST, `ghcr.io/acme/checkout@${DIGEST}`],
   ])('treats the same digest as the same image: %s', (_, stable, canary) => {
     expect(findDriftedStableImage(buildObservation({ [stable]: 'amd64' }, { [canary]: 'amd64' }))).toBeNull();
     expect(findDriftedStableImage(buildObservation({ [canary]: null }, { [stable]: null }))).toBeNull();
   });
 
   test.each([
-    ['one name', `ghcr.io/acme/checkout@${OTHER_DIGEST}`, `ghcr.io/acme/checkout@${DIGEST}`],
-    ['two names', `docker.io/acme/checkout@${OTHER_DIGEST}`, `ghcr.io/acme/checkout@${DIGEST}`],
-    ['no name', `docker://${OTHER_DIGEST}`, DIGEST],
+    ['the same repository', `ghcr.io/acme/checkout@${OTHER_DIGEST}`, `ghcr.io/acme/checkout@${DIGEST}`],
+    ['different repositories', `docker.io/acme/checkout@${OTHER_DIGEST}`, `ghcr.io/acme/checkout@${DIGEST}`],
+    ['no repository name', `docker://${OTHER_DIGEST}`, DIGEST],
   ])('detects a different digest: %s', (_, stable, canary) => {
     expect(findDriftedStableImage(buildObservation({ [stable]: null }, { [canary]: null }))).toBe(stable);
   });

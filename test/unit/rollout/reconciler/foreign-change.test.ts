@@ -106,11 +106,11 @@ describe('route states that are not changes by other clients', () => {
     ['the weight that was set last', buildCacheWithWeights(500), buildWrittenSplits(500)],
     ['a write that stopped half-way', buildCacheWithWeights(500, 2_000), buildWrittenSplits(500, 2_000)],
     [
-      'a weight whose answer was lost, before another was wanted',
+      'an earlier weight whose write got no response',
       buildCacheWithWeights(1_000, 500),
       buildWrittenSplits(500, 1_000),
     ],
-    ['what a run finds that has set nothing yet', buildCacheWithWeights(3_300), null],
+    ['any weight, if this run has not written one yet', buildCacheWithWeights(3_300), null],
     [
       'the weight of a run that took over',
       buildCacheWithWeights(3_300, 3_300, { ...OWN_FENCING_ANNOTATIONS, [reconcilerFencingGuard.holder.key]: 'next' }),
@@ -121,7 +121,7 @@ describe('route states that are not changes by other clients', () => {
   });
 
   test.each([
-    ['on the way back', { ...progressingRollout, phase: 'rolling-back' }],
+    ['during a rollback', { ...progressingRollout, phase: 'rolling-back' }],
     ['past the point of no return', { ...progressingRollout, phase: 'promoting', committedAt: 1 }],
   ] as const)('ignores changes by other clients %s', (_when, rollout) => {
     expect(detectForeignChange(buildCacheWithWeights(3_300), buildWrittenSplits(500), rollout)).toBeNull();

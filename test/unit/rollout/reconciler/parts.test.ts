@@ -73,8 +73,8 @@ describe('claiming objects with fencing tokens', () => {
   });
 
   test.each<[string, Readonly<Record<string, string>>]>([
-    ['the mark of the run before', { ...OWN_FENCING_ANNOTATIONS, [reconcilerFencingGuard.holder.key]: 'token-0' }],
-    ['no mark', { [reconcilerFencingGuard.wayBack.key]: reconcilerFencingGuard.wayBack.value }],
+    ['the previous run’s token', { ...OWN_FENCING_ANNOTATIONS, [reconcilerFencingGuard.holder.key]: 'token-0' }],
+    ['no token', { [reconcilerFencingGuard.wayBack.key]: reconcilerFencingGuard.wayBack.value }],
   ])('a late claim that was planned against %s does not overwrite a later run’s token', async (_what, before) => {
     const cluster = createFakeCluster({ objects: [buildSplitRoute(0, before)] });
     const read = await readObjectsIntoCache(cluster, [SPLIT_ROUTE_REF], createUnabortedSignal());
@@ -135,14 +135,14 @@ describe('claiming objects with fencing tokens', () => {
   });
 
   test.each([
-    ['is open with our mark', buildSplitRoute(5), false],
-    ['is closed without it', buildSplitRoute(5, {}), true],
+    ['is open with this rollout’s token', buildSplitRoute(5), false],
+    ['is closed without the token', buildSplitRoute(5, {}), true],
     [
-      'is closed with that of another rollout',
+      'is closed with another rollout’s token',
       buildSplitRoute(5, { [reconcilerFencingGuard.wayBack.key]: 'r2' }),
       true,
     ],
-    ['is not closed by what nobody has seen', null, false],
+    ['is not closed if the route has not been read', null, false],
   ])('reports that the rollback path %s', (_, object, isDisabled) => {
     expect(isRollbackDisabled(object, reconcilerFencingGuard)).toBe(isDisabled);
   });

@@ -200,7 +200,7 @@ describe('pre-flight checks of a sibling route', () => {
   });
 
   test.each([
-    ['is not ours', buildUnmanagedSibling(), 'is not managed by this action', 'Rename it'],
+    ['the action does not manage', buildUnmanagedSibling(), 'is not managed by this action', 'Rename it'],
     [
       'an earlier rollout left',
       buildSiblingSplitRoute(0),
@@ -208,7 +208,7 @@ describe('pre-flight checks of a sibling route', () => {
       'delete splits.example.com checkout-canary',
     ],
     [
-      'is on its way out',
+      'is being deleted',
       {
         ...buildSiblingSplitRoute(0),
         metadata: { ...buildSiblingSplitRoute(0).metadata, deletionTimestamp: '2026-03-01T10:00:00Z' },
@@ -247,8 +247,8 @@ describe('pre-flight checks of a sibling route', () => {
   });
 
   test.each([
-    ['as it is asked for', undefined, []],
-    ['of another class, which the API server gives it', 'other', ['route-unsupported']],
+    ['as requested', undefined, []],
+    ['with a default class from the API server', 'other', ['route-unsupported']],
   ])('the dry run checks the class of a sibling route that is created %s', async (_, className, codes) => {
     const { cluster, seen } = await createClusterAndCache();
     const router = { ...mockSiblingRouter, current: readTrafficUnlessClassIsSet };

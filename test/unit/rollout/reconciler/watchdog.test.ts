@@ -261,7 +261,7 @@ describe('superviseWatchdog', () => {
   test.each([
     ['before the first weight', buildRolloutInPhase('preparing')],
     ['past the point of no return', buildRolloutInPhase('promoting', { committedAt: 1 })],
-    ['while it goes back anyway', buildRolloutInPhase('rolling-back')],
+    ['during a rollback', buildRolloutInPhase('rolling-back')],
   ])('does not restart the watchdog %s', async (_when, rollout) => {
     const cluster = createClusterWithState();
 

@@ -32,8 +32,8 @@ describe('receiving commands from the state ConfigMap', () => {
   });
 
   test.each([
-    ['by a watch', (cluster: FakeCluster): Cluster => cluster],
-    ['by reading', withoutWatchEvents],
+    ['through a watch', (cluster: FakeCluster): Cluster => cluster],
+    ['by polling', withoutWatchEvents],
   ])('delivers each of several commands annotated in a row, %s', async (_how, wrapCluster) => {
     const { cluster, store } = await setUpRunningRollout(wrapCluster);
     const listener = listenForCommands(store, true);
@@ -83,8 +83,8 @@ describe('receiving commands from the state ConfigMap', () => {
   });
 
   test.each([
-    ['by a watch', (cluster: FakeCluster): Cluster => cluster],
-    ['by reading', withoutWatchEvents],
+    ['through a watch', (cluster: FakeCluster): Cluster => cluster],
+    ['by polling', withoutWatchEvents],
   ])('delivers a command twice if kubectl repeats it before the acknowledgement, %s', async (_how, wrapCluster) => {
     const { cluster, store } = await setUpRunningRollout(wrapCluster);
     const listener = listenForCommands(store);
@@ -147,8 +147,8 @@ describe('receiving commands from the state ConfigMap', () => {
   });
 
   test.each([
-    ['by a watch', (cluster: FakeCluster): Cluster => cluster],
-    ['by reading', withoutWatchEvents],
+    ['through a watch', (cluster: FakeCluster): Cluster => cluster],
+    ['by polling', withoutWatchEvents],
   ])('delivers a command that is repeated right after its acknowledgement, %s', async (_how, wrapCluster) => {
     const { cluster, store } = await setUpRunningRollout(wrapCluster);
     annotateStateConfigMap(cluster, { [TEST_COMMAND_ANNOTATION]: 'pause' });

@@ -95,7 +95,7 @@ describe('submitCommand', () => {
 
   test.each([
     ['a conflict', { kind: 'conflict', message: 'changed' }, 'ok'],
-    ['a refusal', { kind: 'forbidden', message: 'no' }, 'forbidden'],
+    ['a 403', { kind: 'forbidden', message: 'no' }, 'forbidden'],
   ] as const)('retries a submitted command only after a conflict, given %s', async (_what, problem, kind) => {
     const { cluster, other } = await setUpRunningRollout();
     cluster.interfere((verb) => {

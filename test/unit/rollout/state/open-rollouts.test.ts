@@ -73,7 +73,7 @@ describe('listOpenRollouts', () => {
   });
 
   test.each([
-    ['that is no JSON', '{'],
+    ['that is not JSON', '{'],
     ['that is missing', null],
     ['of a newer version', '{"schemaVersion":99}'],
     ['that names another Deployment', buildStateJson('shop', 'billing')],

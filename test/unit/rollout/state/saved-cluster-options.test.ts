@@ -49,8 +49,8 @@ test.each<readonly [string, PinnedAutoscaler]>([
   ['kube-system/checkout-canary', { ref: { ...HPA, namespace: 'kube-system' }, fields: [MIN_REPLICAS_FIELD] }],
   ['another resource', { ref: { ...HPA, apiVersion: 'v1', plural: 'serviceaccounts' }, fields: [MIN_REPLICAS_FIELD] }],
   ['a field of another kind', { ref: HPA, fields: [KEDA_PAUSED_FIELD] }],
-  ['any annotation', { ref: HPA, fields: [{ ...KEDA_PAUSED_FIELD, path: '/metadata/annotations/owner' }] }],
-  ['a value that no such field has', { ref: HPA, fields: [{ ...MIN_REPLICAS_FIELD, held: { any: 'thing' } }] }],
+  ['an unrelated annotation', { ref: HPA, fields: [{ ...KEDA_PAUSED_FIELD, path: '/metadata/annotations/owner' }] }],
+  ['an invalid field value', { ref: HPA, fields: [{ ...MIN_REPLICAS_FIELD, held: { any: 'thing' } }] }],
 ])('rejects a saved state whose pinned autoscaler refers to %s', (_what, autoscaler) => {
   expect(findUnreadableReason({ autoscaler })).toMatch(/autoscaler|another namespace/);
 });

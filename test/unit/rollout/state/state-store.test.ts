@@ -104,15 +104,15 @@ describe('the saved state', () => {
     ['of another namespace', (state) => withTarget(state, { namespace: 'kube-system' }), /kube-system/],
     ['of another Deployment', (state) => withTarget(state, { deployment: 'billing' }), /billing/],
     ['with a name that is a path', (state) => withTarget(state, { canaryDeployment: '../../x' }), /canaryDeployment/],
-    ['with a route of no known kind', (state) => withTarget(state, { routes: [SECRET_REF] }), /Secret shop\/y/],
+    ['with a route of an unknown kind', (state) => withTarget(state, { routes: [SECRET_REF] }), /Secret shop\/y/],
     [
-      'with a weight above all',
+      'with a weight above 100%',
       (state) => ({ ...state, traffic: { wanted: { canary: 10_001, cohort: null, mirror: 0 } } }),
       /traffic/,
     ],
     ['in a step that is not planned', (state) => ({ ...state, step: 99 }), /step/],
     ['that is a list', () => [], /is invalid/],
-    ['that is a text', () => 'promoted', /not a JSON object/],
+    ['that is a string', () => 'promoted', /not a JSON object/],
   ])('reports a state %s as unreadable, with the reason', async (_name, change, why) => {
     const { store, cluster } = await setUpSavedState();
     editSavedState(cluster, change);

@@ -183,9 +183,9 @@ describe('the watchdog’s health', () => {
     ['a ready pod', buildStoredWatchdogJob({ active: 1, ready: 1 }), { kind: 'alive' }],
     ['a pod that is not ready', buildStoredWatchdogJob({ active: 1, ready: 0 }), { kind: 'unready' }],
     ['no status yet', buildStoredWatchdogJob(), { kind: 'unready' }],
-    ['a status of no known form', buildStoredWatchdogJob({ conditions: 'Failed', ready: 'yes' }), { kind: 'unready' }],
+    ['a malformed status', buildStoredWatchdogJob({ conditions: 'Failed', ready: 'yes' }), { kind: 'unready' }],
     [
-      'a condition that does not hold',
+      'a Failed condition that is False',
       buildStoredWatchdogJob({ conditions: [{ type: 'Failed', status: 'False' }] }),
       { kind: 'unready' },
     ],
@@ -197,14 +197,18 @@ describe('the watchdog’s health', () => {
       }),
       { kind: 'dead', reason: 'BackoffLimitExceeded: Job has reached the specified backoff limit' },
     ],
-    ['a Job that failed without a word', buildJobWithCondition('Failed'), { kind: 'dead', reason: 'the Job failed' }],
+    [
+      'a Job that failed without a message',
+      buildJobWithCondition('Failed'),
+      { kind: 'dead', reason: 'the Job failed' },
+    ],
     ['a Job that is complete', buildJobWithCondition('Complete'), { kind: 'dead', reason: 'it exited unexpectedly' }],
     [
       'a Job that is being deleted',
       buildStoredWatchdogJob({ ready: 1 }, { deletionTimestamp: '2026-11-21T12:00:00Z' }),
       { kind: 'absent' },
     ],
-    ["somebody else's Job", buildStoredWatchdogJob({ ready: 1 }, { labels: {} }), { kind: 'absent' }],
+    ['a Job that the action does not manage', buildStoredWatchdogJob({ ready: 1 }, { labels: {} }), { kind: 'absent' }],
   ])('reports the watchdog’s health for %s', (_what, job, expected) => {
     expect(getHealth(job)).toEqual(expected);
   });

@@ -45,8 +45,8 @@ const runQueryCheck = async (source: MetricsProvider, query: BoundQuery) => {
 };
 
 describe.each([
-  ['a store', createPrometheusForPod],
-  ['the pods themselves', createPodScraper],
+  ['a metrics provider', createPrometheusForPod],
+  ['directly scraped pods', createPodScraper],
 ])('a `failures` selector that matches no series in %s', (_, createProvider) => {
   test('rejects a selector whose label no series has, and lists the existing labels', async () => {
     expect(await runQueryCheck(createProvider(REQUEST_SERIES), buildQueryWithMatcher('status_code=~"5.."'))).toEqual([
@@ -352,8 +352,8 @@ describe('a query that returns a value although one of its selectors matches not
   });
 
   test.each([
-    ['none is active', ''],
-    ['others are', buildSeriesLine('ALERTS', 'alertname="Watchdog",alertstate="firing"')],
+    ['no alert is active', ''],
+    ['only other alerts are active', buildSeriesLine('ALERTS', 'alertname="Watchdog",alertstate="firing"')],
   ])('accepts a query that counts alerts if %s', async (_, alerts) => {
     const query = 'count(ALERTS{alertname="Slow", alertstate="firing", deployment="checkout"}) or vector(0)';
 
@@ -384,10 +384,10 @@ describe('a query over failure series that stable already has', () => {
   });
 
   test.each([
-    ['none of them can be told from no data', 'sum(r{code=~"5.."}) / sum(r)', 3],
-    ['it is filled in', '(sum(r{code=~"5.."}) or vector(0)) / sum(r)', 3],
-    ['its series are there before the first failure', 'sum(r{code=~"5.."}) / sum(r)', 0],
-    ['it asks for what went well', 'sum(r{code!~"5.."}) / sum(r)', 3],
+    ['it is a plain error ratio, so a missing series counts as zero', 'sum(r{code=~"5.."}) / sum(r)', 3],
+    ['it has `or vector(0)`', '(sum(r{code=~"5.."}) or vector(0)) / sum(r)', 3],
+    ['its series exist before the first failure', 'sum(r{code=~"5.."}) / sum(r)', 0],
+    ['it selects successes', 'sum(r{code!~"5.."}) / sum(r)', 3],
   ])('does not warn about a failure query if %s', async (_, query, failed) => {
     expect(await checkQuery(query, failed)).toEqual([]);
   });

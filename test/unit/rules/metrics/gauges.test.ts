@@ -74,8 +74,8 @@ describe('the check for gauges that are used as counters', () => {
 
   test.each([
     ['counters', '# TYPE handled counter\nhandled 3\n', 'handled'],
-    ['what has no type', 'handled 3\n', 'handled'],
-    ['a total that an exporter calls a gauge', '# TYPE handled_total gauge\nhandled_total 3\n', 'handled_total'],
+    ['a metric without a type', 'handled 3\n', 'handled'],
+    ['a total that its exporter types as a gauge', '# TYPE handled_total gauge\nhandled_total 3\n', 'handled_total'],
   ])('accepts %s as a request counter', async (_, page, name) => {
     expect(await checkScrapedMetric(page, name)).toEqual([]);
   });

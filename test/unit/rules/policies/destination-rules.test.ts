@@ -53,8 +53,8 @@ describe("a DestinationRule subset that selects stable's pods", () => {
 
   test.each([
     ['only images are released', null],
-    ['the labels stay', LABELS],
-    ['others are added', { ...LABELS, team: 'a' }],
+    ['the pod labels do not change', LABELS],
+    ['labels are only added', { ...LABELS, team: 'a' }],
   ])('accepts a DestinationRule subset if %s', (_, labels) => {
     expect(checkWithPodLabels(labels)).toEqual([]);
   });

@@ -93,14 +93,14 @@ describe('ConsistentHash in Envoy Gateway, which ignores backend weights', () =>
       { sectionName: 'https' },
     ],
     [
-      'another type on the rule',
+      'another load balancer type on the rule',
       [
         buildTrafficPolicy('HTTPRoute', 'checkout'),
         buildSectionPolicy('HTTPRoute', 'checkout', 'pay', { type: 'RoundRobin' }),
       ],
     ],
     [
-      'another type on the listener',
+      'another load balancer type on the listener',
       [
         buildTrafficPolicy('Gateway', 'public'),
         buildSectionPolicy('Gateway', 'public', 'https', { type: 'RoundRobin' }),
@@ -108,7 +108,7 @@ describe('ConsistentHash in Envoy Gateway, which ignores backend weights', () =>
       [buildBackendRef('checkout')],
       { sectionName: 'https' },
     ],
-    ['another type', [buildTrafficPolicy('HTTPRoute', 'checkout', { type: 'LeastRequest' })]],
+    ['another load balancer type', [buildTrafficPolicy('HTTPRoute', 'checkout', { type: 'LeastRequest' })]],
     ['another route', [buildTrafficPolicy('HTTPRoute', 'search')]],
     [
       'a Gateway of that name in another namespace',
@@ -122,7 +122,7 @@ describe('ConsistentHash in Envoy Gateway, which ignores backend weights', () =>
       [buildBackendRef('checkout', { filters: [FILTER] })],
     ],
     [
-      'zones with weights, which make a cluster of each backend',
+      'weighted zones, which give each backend its own Envoy cluster',
       [
         buildTrafficPolicy('HTTPRoute', 'checkout', {
           ...CONSISTENT_HASH,

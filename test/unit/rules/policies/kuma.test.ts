@@ -40,13 +40,13 @@ describe('Kuma policies for one destination', () => {
 
 describe('Kuma policies that select data plane proxies', () => {
   test.each([
-    ['labels that stable’s pods alone have', { kind: 'Dataplane', labels: { app: 'checkout' } }, 1],
-    ['such labels beside Kuma’s own', { kind: 'Dataplane', labels: { app: 'checkout', 'kuma.io/mesh': 'a' } }, 1],
-    ['such tags', { kind: 'MeshSubset', tags: { app: 'checkout' } }, 1],
+    ['labels that only stable’s pods have', { kind: 'Dataplane', labels: { app: 'checkout' } }, 1],
+    ['stable’s labels and Kuma’s own', { kind: 'Dataplane', labels: { app: 'checkout', 'kuma.io/mesh': 'a' } }, 1],
+    ['stable’s tags', { kind: 'MeshSubset', tags: { app: 'checkout' } }, 1],
     ['the name of the Service', { kind: 'MeshService', name: 'checkout_shop_svc_80' }, 1],
     ['labels of other pods', { kind: 'Dataplane', labels: { app: 'cart' } }, 0],
     ['Kuma’s own labels', { kind: 'Dataplane', labels: { 'k8s.kuma.io/namespace': 'shop' } }, 0],
-    ['nothing', { kind: 'Mesh' }, 0],
+    ['the whole mesh', { kind: 'Mesh' }, 0],
   ])(
     "warns only if a policy selects stable's pods but not the canary's: by %s, %j, %i warnings",
     (_name, targetRef, count) => {

@@ -166,16 +166,16 @@ describe("a policy that selects only stable's pods", () => {
   });
 
   test.each<[string, CopiedKind, object]>([
-    ['everybody', 'NetworkPolicy', { podSelector: {} }],
+    ['all pods', 'NetworkPolicy', { podSelector: {} }],
     [
-      'both by another label',
+      'both versions by another label',
       'NetworkPolicy',
       { podSelector: { matchExpressions: [{ key: 'app', operator: 'Exists' }] } },
     ],
-    ['others', 'NetworkPolicy', { podSelector: buildMatchLabelsSelector({ app: 'cart' }) }],
-    ['nobody, without a selector', 'PodDisruptionBudget', {}],
-    ['everybody', 'PodDisruptionBudget', { selector: {} }],
-    ['the Services of both', 'ServiceMonitor', { selector: CHECKOUT_POD_SELECTOR }],
+    ['other pods', 'NetworkPolicy', { podSelector: buildMatchLabelsSelector({ app: 'cart' }) }],
+    ['no pods, without a selector', 'PodDisruptionBudget', {}],
+    ['all pods', 'PodDisruptionBudget', { selector: {} }],
+    ['both versions’ Services', 'ServiceMonitor', { selector: CHECKOUT_POD_SELECTOR }],
     [
       'the pods of another namespace',
       'PodMonitor',

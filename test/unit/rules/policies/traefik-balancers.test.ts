@@ -52,12 +52,12 @@ describe('load balancers that Traefik would merge into one', () => {
       'inner',
     ],
     [
-      'a mirroring one',
+      'a mirroring TraefikService',
       buildTraefikService({ mirroring: { ...stableEntry, passHostHeader: false, mirrors: [] } }),
       'inner',
     ],
     [
-      'an IngressRoute with several',
+      'an IngressRoute with several Services',
       buildIngressRoute('office', { ...stableEntry, passHostHeader: false }, searchEntry),
       'office',
     ],
@@ -87,15 +87,21 @@ describe('load balancers that Traefik would merge into one', () => {
   test.each([
     ['the settings are the same', buildTraefikService({ weighted: { services: [{ ...stableEntry, weight: 3 }] } })],
     [
-      'it mirrors with the same',
+      'a mirror has the same settings',
       buildTraefikService({ mirroring: { ...stableEntry, mirrors: [{ ...searchEntry, percent: 10 }] } }),
     ],
     [
-      'the port is named otherwise',
+      'the port is referred to differently',
       buildTraefikService({ weighted: { services: [{ ...stableEntry, port: 'http', scheme: 'h2c' }] } }),
     ],
-    ['it is another Service', buildTraefikService({ weighted: { services: [{ ...searchEntry, scheme: 'h2c' }] } })],
-    ['it is alone in a route that is not released', buildIngressRoute('office', { ...stableEntry, scheme: 'h2c' })],
+    [
+      'the entry is for another Service',
+      buildTraefikService({ weighted: { services: [{ ...searchEntry, scheme: 'h2c' }] } }),
+    ],
+    [
+      'stable is the only Service of a route that is not released',
+      buildIngressRoute('office', { ...stableEntry, scheme: 'h2c' }),
+    ],
   ])('reports no shared Traefik load balancer if %s', (_, otherObject) => {
     expect(runCheck([otherObject])).toEqual([]);
   });

@@ -201,9 +201,9 @@ describe.each(nonIngressKinds.map((path) => [formatGroupKind(path.type), path] a
     });
 
     test.each([
-      ['nothing', undefined],
+      ['an undefined spec', undefined],
       ['null', null],
-      ['a text', 'x'],
+      ['a string', 'x'],
       ['a list', [['x']]],
       ['members of other types', { routes: 7, rules: 'x', http: [null], to: 'x', weighted: [], virtualHost: 3 }],
       [

@@ -39,7 +39,7 @@ describe('an autoscaler on stable', () => {
   });
 
   test.each([
-    ['an HPA where pods are the weight', buildHpa(), { unit: 'pods' } as const, 'HorizontalPodAutoscaler shop/scaler'],
+    ['an HPA with `route: replicas`', buildHpa(), { unit: 'pods' } as const, 'HorizontalPodAutoscaler shop/scaler'],
     [
       'a ScaledObject',
       buildShopObject(SCALED_OBJECT, 'k', { spec: { scaleTargetRef: { name: 'checkout' } } }),

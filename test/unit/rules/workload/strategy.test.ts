@@ -57,7 +57,7 @@ describe("stable's update strategy", () => {
   });
 
   test.each([
-    ['a quarter of one, rounded down', buildRollingDeployment('25%', '25%', 1)],
+    ['25% of one pod, which rounds down to 0', buildRollingDeployment('25%', '25%', 1)],
     ['all but one', buildRollingDeployment(2, 0, 3)],
     ['the defaults', buildHealthyDeployment({ replicas: 1, spec: { strategy: {} } })],
   ])('accepts a rolling update that keeps a pod available: %s', (_, stable) => {

@@ -7,13 +7,18 @@ const findProxy = (url: string, environment: Record<string, string>): string | n
 
 describe('findProxyForUrl', () => {
   test.each<[string, string, Record<string, string>, string | null]>([
-    ['is the one for its scheme', 'https://a.example', HTTPS_PROXY_ENVIRONMENT, 'http://proxy.example:3128'],
-    ['is none for another scheme', 'http://a.example', HTTPS_PROXY_ENVIRONMENT, null],
-    ['may stand in lower case', 'http://a.example', { http_proxy: 'http://p:1' }, 'http://p:1'],
+    [
+      'comes from the variable for its scheme',
+      'https://a.example',
+      HTTPS_PROXY_ENVIRONMENT,
+      'http://proxy.example:3128',
+    ],
+    ['is not taken from another scheme’s variable', 'http://a.example', HTTPS_PROXY_ENVIRONMENT, null],
+    ['may come from a lower-case variable', 'http://a.example', { http_proxy: 'http://p:1' }, 'http://p:1'],
     ['may lack its scheme', 'https://a.example', { HTTPS_PROXY: 'p:1' }, 'http://p:1'],
-    ['may be for everything', 'https://a.example', { ALL_PROXY: 'http://p:1' }, 'http://p:1'],
-    ['is none for this machine', 'https://127.0.0.1:6443', HTTPS_PROXY_ENVIRONMENT, null],
-    ['is none for this machine by name', 'https://localhost:6443', HTTPS_PROXY_ENVIRONMENT, null],
+    ['may come from ALL_PROXY', 'https://a.example', { ALL_PROXY: 'http://p:1' }, 'http://p:1'],
+    ['is not used for 127.0.0.1', 'https://127.0.0.1:6443', HTTPS_PROXY_ENVIRONMENT, null],
+    ['is not used for localhost', 'https://localhost:6443', HTTPS_PROXY_ENVIRONMENT, null],
   ])('the proxy for a URL %s', (_name, url, environment, expected) => {
     expect(findProxy(url, environment)).toBe(expected);
   });

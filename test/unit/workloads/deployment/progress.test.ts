@@ -109,7 +109,7 @@ describe('progress of the canary stage', () => {
       [2, 3, 'Service checkout-canary'],
     ],
     [
-      'its controller',
+      'the Deployment controller',
       [
         buildCanaryWithStatus({ ...buildReplicaCounts(3), observedGeneration: 1 }),
         buildReadyEndpoints('checkout-canary', 3),
@@ -167,12 +167,16 @@ describe('updating stable', () => {
 
   test.each([
     ['the image', [STABLE, readyEndpoints], ['image', 'Deployment shop/checkout']],
-    ['the controller', [buildUpdatedStable({ observedGeneration: 3 }), readyEndpoints], ['controller']],
+    ['the Deployment controller', [buildUpdatedStable({ observedGeneration: 3 }), readyEndpoints], ['controller']],
     ['updated pods', [buildUpdatedStable({ updatedReplicas: 1, replicas: 4 }), readyEndpoints], [1, 3, 'updated']],
     ['old pods', [buildUpdatedStable({ replicas: 4, readyReplicas: 4 }), readyEndpoints], [1, 'old']],
     ['ready pods', [buildUpdatedStable({ readyReplicas: 2 }), readyEndpoints], [2, 3, 'ready']],
     ['endpoints', [buildUpdatedStable(), buildReadyEndpoints('checkout', 2)], [2, 3, 'Service checkout']],
-    ['a person', [buildUpdatedStable({ updatedReplicas: 1 }, { paused: true }), readyEndpoints], ['paused']],
+    [
+      'a person to unpause the Deployment',
+      [buildUpdatedStable({ updatedReplicas: 1 }, { paused: true }), readyEndpoints],
+      ['paused'],
+    ],
   ] as const)("keeps stable's update pending while it waits for %s", (_, objects, words) => {
     expect(getStageProgress(objects, stage)).toEqual(buildPendingMatcher(...words));
   });

@@ -90,7 +90,7 @@ describe('resolving a Knative Service', () => {
   });
 
   test.each([
-    ['that is not there', null, buildRuleMatcher('deployment-missing')],
+    ['that does not exist', null, buildRuleMatcher('deployment-missing')],
     [
       'that is not ready',
       buildKnativeService([LATEST_REVISION_TARGET], {
@@ -106,7 +106,7 @@ describe('resolving a Knative Service', () => {
       buildRuleMatcher('knative-revision-name', 'spec.template.metadata.name'),
     ],
     [
-      'whose next revision cannot be named beforehand',
+      'whose next revision name cannot be predicted',
       buildKnativeService([LATEST_REVISION_TARGET], { created: 'checkout-v1', ready: 'checkout-v1' }),
       buildRuleMatcher('knative-revision-name', 'checkout-v1'),
     ],

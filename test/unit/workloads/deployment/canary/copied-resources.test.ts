@@ -164,8 +164,8 @@ describe('deletion policy of the canary Deployment', () => {
   );
 
   test.each([
-    ['are waited for where copies were made for them, which have to outlive them', TARGET, 'Foreground'],
-    ['use up their grace period alone where there are none', { ...TARGET, companions: [] }, 'Background'],
+    ['are awaited if copied resources must outlive them', TARGET, 'Foreground'],
+    ['are not awaited if there are no copied resources', { ...TARGET, companions: [] }, 'Background'],
   ])("the canary's terminating pods %s", (_, target, propagationPolicy) => {
     expect(unwrapRequests(planStage({ kind: 'remove-canary' }, [canary], target))).toMatchObject([
       { body: { propagationPolicy } },

@@ -208,7 +208,7 @@ describe('copying a NetworkPolicy', () => {
   test.each([
     ['another namespace by its name', { [`kubernetes.io/metadata.name`]: 'cart' }, 0],
     ['this namespace by its name', { [`kubernetes.io/metadata.name`]: WORKLOAD_NAMESPACE }, 1],
-    ['namespaces by labels that nobody can read', { team: 'a' }, 1],
+    ['namespaces by labels that the action cannot read', { team: 'a' }, 1],
   ])("creates a peer policy only if the peer may include stable's namespace: %s", (_, labels, count) => {
     const peer = { namespaceSelector: buildMatchLabelsSelector(labels), podSelector: CHECKOUT_POD_SELECTOR };
     const spec = { podSelector: buildMatchLabelsSelector({ app: 'database' }), ingress: [{ from: [peer] }] };

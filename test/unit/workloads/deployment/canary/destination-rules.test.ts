@@ -68,9 +68,9 @@ describe('copying a DestinationRule', () => {
   test.each([
     ['wildcards', [{ host: '*.shop.svc.cluster.local' }, { host: '*' }]],
     ['another namespace', [{ host: 'checkout.cart.svc.cluster.local' }]],
-    ['a host that only begins alike', [{ host: 'checkout.shop.example.com' }, { host: 'checkout-api' }]],
-    ['stable where there is one for the canary', [{ host: 'checkout' }, { host: 'checkout-canary.shop' }]],
-    ['nothing', [{}, { host: '' }, { host: 7 }, { host: '.' }]],
+    ['a host that only shares a prefix', [{ host: 'checkout.shop.example.com' }, { host: 'checkout-api' }]],
+    ['stable, if the canary already has one', [{ host: 'checkout' }, { host: 'checkout-canary.shop' }]],
+    ['missing or invalid hosts', [{}, { host: '' }, { host: 7 }, { host: '.' }]],
   ])('copies no DestinationRule for %s', (_, rules) => {
     expect(planDestinationRuleCopies(...rules)).toEqual([]);
   });

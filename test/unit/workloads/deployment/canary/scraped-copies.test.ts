@@ -64,9 +64,9 @@ const METRICS_SERVICE_COPY = 'Service/checkout-metrics-canary';
 
 describe('a metrics Service that the canary needs', () => {
   test.each<readonly [string, readonly KubeObject[]]>([
-    ['a ServiceMonitor selects it alone', [buildMetricsService(), buildServiceMonitor()]],
+    ['a ServiceMonitor selects only that Service', [buildMetricsService(), buildServiceMonitor()]],
     [
-      'a ServiceMonitor selects both Services, and names a port that it alone has',
+      'a ServiceMonitor selects both Services, but only that one has the monitor’s port',
       [buildMetricsService(), buildServiceMonitor(APP_LABELS)],
     ],
     [
@@ -79,7 +79,7 @@ describe('a metrics Service that the canary needs', () => {
         }),
       ],
     ],
-    ['its annotation asks to be scraped', [buildMetricsService({ annotations: SCRAPE_ANNOTATION })]],
+    ['it has a scrape annotation', [buildMetricsService({ annotations: SCRAPE_ANNOTATION })]],
   ])('copies a metrics Service if %s', (_description, objects) => {
     expect(listScrapedCopyNames([...STABLE_OBJECTS, ...objects])).toEqual([METRICS_SERVICE_COPY]);
   });
@@ -118,11 +118,11 @@ describe('a metrics Service that is not copied', () => {
   test.each<readonly [string, readonly KubeObject[]]>([
     ['nothing scrapes it', [buildRoutedService(), buildMetricsService()]],
     [
-      'its annotation says no',
+      'its annotation turns scraping off',
       [buildRoutedService(), buildMetricsService({ annotations: { 'prometheus.io/scrape': 'false' } })],
     ],
     [
-      'it has the pods of another app',
+      'it selects another app’s pods',
       [buildRoutedService(), buildMetricsService({}, { selector: { app: 'cart' } }), buildServiceMonitor()],
     ],
     [
@@ -134,7 +134,7 @@ describe('a metrics Service that is not copied', () => {
       [buildRoutedService(), buildMetricsService(), buildServiceMonitor(APP_LABELS, { targetPort: 9090 })],
     ],
     [
-      'the route’s Service asks to be scraped too',
+      'the route’s Service has a scrape annotation too',
       [buildRoutedService({ annotations: SCRAPE_ANNOTATION }), buildMetricsService({ annotations: SCRAPE_ANNOTATION })],
     ],
     [
@@ -147,7 +147,7 @@ describe('a metrics Service that is not copied', () => {
       ],
     ],
     [
-      'somebody else has its name',
+      'another object has the copy’s name',
       [
         buildRoutedService(),
         buildMetricsService(),
@@ -156,7 +156,7 @@ describe('a metrics Service that is not copied', () => {
       ],
     ],
     [
-      'the state has no room for it',
+      'it is too large for the saved state',
       [
         buildRoutedService(),
         buildMetricsService({ annotations: { ...SCRAPE_ANNOTATION, 'prometheus.io/path': 'x'.repeat(200_000) } }),

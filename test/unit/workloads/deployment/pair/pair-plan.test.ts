@@ -185,9 +185,9 @@ describe("readiness of the user's canary Deployment", () => {
   });
 
   test.each([
-    ['it has the image', OLD_PAIR, 'the new image in Deployment shop/checkout-b'],
+    ['it has the new image', OLD_PAIR, 'the new image in Deployment shop/checkout-b'],
     [
-      'the controller has seen it',
+      'the Deployment controller has observed the change',
       buildPairDeployment('app:2', { status: { observedGeneration: 3 } }),
       'the Deployment controller to observe',
     ],

@@ -162,7 +162,7 @@ describe('an unusable canary Deployment', () => {
       buildRuleMatcher('controller-owns-canary', 'Canary c'),
     ],
     [
-      'a copy that a rollout left',
+      'a leftover from an earlier rollout',
       { metadata: { labels: { 'app.kubernetes.io/managed-by': 'canary-rollout' } } },
       buildRuleMatcher('pair-made-by-rollout'),
     ],
@@ -172,7 +172,7 @@ describe('an unusable canary Deployment', () => {
       buildRuleMatcher('pair-in-use', 'holder-0000000000'),
     ],
     [
-      'without the container that is released',
+      'missing the released container',
       { podSpec: { containers: [{ name: 'apps', image: 'app:1', ports: [{ containerPort: 8080 }] }] } },
       { rule: 'pair-container-missing', advice: stringWithWordsInOrder('apps', 'app') },
     ],

@@ -22,7 +22,7 @@ describe('findMinimalLabelChanges', () => {
     readonly relabel: LabelMap | null;
   }[] = [
     {
-      name: 'changes the one label that all select by',
+      name: 'changes the one label that all selectors use',
       labels: { app: 'a', tier: 'web' },
       avoid: [buildSelector({ app: 'a' }), buildSelector({ app: 'a', tier: 'web' })],
       relabel: { app: 'a-canary' },
@@ -34,7 +34,7 @@ describe('findMinimalLabelChanges', () => {
       relabel: { app: 'a-canary', tier: 'web-canary' },
     },
     {
-      name: 'takes one shared label rather than two of its own',
+      name: 'prefers one shared label to two separate ones',
       labels: { a: '1', b: '2', c: '3' },
       avoid: [buildSelector({ a: '1', c: '3' }), buildSelector({ b: '2', c: '3' })],
       relabel: { c: '3-canary' },
@@ -47,34 +47,34 @@ describe('findMinimalLabelChanges', () => {
       relabel: { z: '2-canary' },
     },
     {
-      name: 'leaves app.kubernetes.io/instance alone where another label does',
+      name: 'keeps app.kubernetes.io/instance if changing another label is enough',
       labels: { 'app.kubernetes.io/instance': 'i', 'app.kubernetes.io/name': 'n' },
       prefer: ['app.kubernetes.io/instance', 'app.kubernetes.io/name'],
       avoid: [buildSelector({ 'app.kubernetes.io/instance': 'i', 'app.kubernetes.io/name': 'n' })],
       relabel: { 'app.kubernetes.io/name': 'n-canary' },
     },
     {
-      name: 'leaves the labels of a Service that must match',
+      name: 'keeps the labels of a Service that must still match',
       labels: { app: 'a', version: '1' },
       keep: [buildSelector({ app: 'a' })],
       avoid: [buildSelector({ app: 'a', version: '1' })],
       relabel: { version: '1-canary' },
     },
     {
-      name: 'finds nothing where the Service that must match selects by everything',
+      name: 'finds no solution if the Service that must match has the selector to avoid',
       labels: { app: 'a', version: '1' },
       keep: [buildSelector({ app: 'a' })],
       avoid: [buildSelector({ app: 'a' })],
       relabel: null,
     },
     {
-      name: 'gets out of an In expression',
+      name: 'avoids an In expression',
       labels: { app: 'a' },
       avoid: [{ matchLabels: {}, matchExpressions: [{ key: 'app', operator: 'In', values: ['a', 'b'] }] }],
       relabel: { app: 'a-canary' },
     },
     {
-      name: 'takes another label where the canary value is selected too',
+      name: 'changes another label if the canary value is selected too',
       labels: { app: 'a', tier: 'web' },
       avoid: [
         {
@@ -85,19 +85,19 @@ describe('findMinimalLabelChanges', () => {
       relabel: { tier: 'web-canary' },
     },
     {
-      name: 'cannot get out of an Exists expression',
+      name: 'cannot avoid an Exists expression',
       labels: { app: 'a' },
       avoid: [{ matchLabels: {}, matchExpressions: [{ key: 'app', operator: 'Exists', values: [] }] }],
       relabel: null,
     },
     {
-      name: 'does not walk into another selector',
+      name: 'does not start to match another selector',
       labels: { app: 'a', tier: 'web' },
       avoid: [buildSelector({ app: 'a', tier: 'web' }), buildSelector({ app: 'a-canary' })],
       relabel: { tier: 'web-canary' },
     },
     {
-      name: 'finds six labels where six disjoint Services ask for it',
+      name: 'changes six labels if six disjoint Services require it',
       labels: { a: '1', b: '1', c: '1', d: '1', e: '1', f: '1' },
       avoid: ['a', 'b', 'c', 'd', 'e', 'f'].map((key) => buildSelector({ [key]: '1' })),
       relabel: { a: '1-canary', b: '1-canary', c: '1-canary', d: '1-canary', e: '1-canary', f: '1-canary' },

@@ -88,8 +88,8 @@ describe("pinning stable's autoscaler", () => {
   });
 
   test.each([
-    ['held already', 3],
-    ['raised by somebody', 7],
+    ['already pinned', 3],
+    ['higher, because another writer raised it', 7],
   ])('does not patch an HPA whose minReplicas is %s', (_, minReplicas) => {
     expect(planRequestsOrThrow(TARGET, 'hold-autoscaler', [buildHpa({ minReplicas })])).toEqual([]);
   });

@@ -77,7 +77,7 @@ describe('a HorizontalPodAutoscaler on stable', () => {
   });
 
   test.each([
-    ['is as high', 3],
+    ['is equal', 3],
     ['is higher', 5],
   ])("does not pin an HPA whose minReplicas, compared with stable's replicas, %s", (_, minReplicas) => {
     expect(expectTargetWithoutFindings([buildHpa({ minReplicas })]).autoscaler).toBeNull();
@@ -104,7 +104,7 @@ describe('a HorizontalPodAutoscaler on stable', () => {
   test.each([
     ['another Deployment', buildScaleTargetSpec('cart')],
     ['a StatefulSet', buildScaleTargetSpec('checkout', { kind: 'StatefulSet' })],
-    ["somebody's own kind of Deployment", buildScaleTargetSpec('checkout', { apiVersion: 'example.com/v1' })],
+    ['a Deployment kind from another API group', buildScaleTargetSpec('checkout', { apiVersion: 'example.com/v1' })],
   ])('ignores an HPA that scales %s', (_, spec) => {
     expect(expectTargetWithoutFindings([buildHpa(spec)])).toMatchObject({ autoscaler: null, companions: [] });
   });
