@@ -90,7 +90,7 @@ export const regenerateTables = (text: string): string =>
   text.replaceAll(/<!-- generated:([\w-]+) -->\n[\s\S]*?<!-- \/generated -->/g, (_, name: string) => {
     const render = TABLE_RENDERERS[name];
     if (render === undefined)
-      throw new Error(`no table is called ${name} (known: ${Object.keys(TABLE_RENDERERS).join(', ')})`);
+      throw new Error(`unknown table: ${name} (known: ${Object.keys(TABLE_RENDERERS).join(', ')})`);
     return `<!-- generated:${name} -->\n\n${render()}\n\n<!-- /generated -->`;
   });
 

@@ -105,7 +105,7 @@ try {
   const rejected = await runWorkflowWithAct(sandbox, home, 'example-release.yml', ...invalidArgs);
   recordAssertion('an interval without a unit: the job fails', rejected.code === 1);
   recordAssertion('an interval without a unit: the status says rejected', / \| rejected - /.test(rejected.text));
-  recordAssertion('requests to GitHub fit its contract', sandbox.github.violations.length === 0);
+  recordAssertion("every GitHub request matches GitHub's OpenAPI description", sandbox.github.violations.length === 0);
 } finally {
   await sandbox.stop();
   rmSync(home, { recursive: true, force: true });

@@ -36,7 +36,7 @@ export const buildVerdictRows = (): readonly (readonly [verdict: string, sentenc
   const sentencesByCase = readSentencesByCase();
   return DOCUMENTED_VERDICTS.map(([verdict, caseName]) => {
     const [sentence] = sentencesByCase.get(caseName) ?? [];
-    if (sentence === undefined) throw new Error(`test/unit/analysis/verdicts.txt: no story is called "${caseName}"`);
+    if (sentence === undefined) throw new Error(`test/unit/analysis/verdicts.txt has no case "${caseName}"`);
     return [verdict, sentence];
   });
 };
