@@ -25,7 +25,7 @@ import {
 
 interface NotifierSetup {
   readonly shop: Shop;
-  readonly told: MockNotificationTargets;
+  readonly targets: MockNotificationTargets;
   readonly env: StepInputs;
   job(inputs?: StepInputs, env?: StepInputs): Promise<ReleaseRun>;
 }
@@ -36,7 +36,7 @@ const inShopWithNotifiers = (options: ShopOptions, body: (setup: NotifierSetup) 
     const env = { OTEL_EXPORTER_OTLP_ENDPOINT: `${receivers.url}/otlp`, OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json' };
     const job: NotifierSetup['job'] = (inputs, extraEnv) =>
       shop.release({ ...receivers.inputs, ...inputs }, { env: { ...env, ...extraEnv } });
-    await body({ shop, told: receivers, env, job }).finally(() => receivers.stop());
+    await body({ shop, targets: receivers, env, job }).finally(() => receivers.stop());
   });
 
 type Span = Readonly<
@@ -56,7 +56,7 @@ const PAUSING_INPUTS = { weights: '20, 60', until: '20', interval: '3s' };
 describe.concurrent('all notification targets together', () => {
   test(
     'a release over three jobs produces one chat message, one trace and each event once',
-    inShopWithNotifiers({}, async ({ shop, told: receivers, job }) => {
+    inShopWithNotifiers({}, async ({ shop, targets: receivers, job }) => {
       const first = await job(PAUSING_INPUTS, { TRACEPARENT: `00-${'ab'.repeat(16)}-${'cd'.repeat(8)}-01` });
       expect(listSlackThreadTexts(receivers)).toEqual([[matchText(/paused at 20% as planned/)]]);
       for (const key of Object.values(NOTIFICATION_SECRETS))
@@ -102,7 +102,7 @@ describe.concurrent('all notification targets together', () => {
 
   test(
     'a rollback posts one Slack reply, and a Teams flow that cannot edit gets two cards',
-    inShopWithNotifiers({ rps: 50 }, async ({ told: receivers, job }) => {
+    inShopWithNotifiers({ rps: 50 }, async ({ targets: receivers, job }) => {
       await job({
         image: BAD_IMAGE,
         metrics: ERRORS_METRIC,
@@ -125,7 +125,7 @@ describe.concurrent('all notification targets together', () => {
 
   test(
     'requests an approval once despite a notification outage, and traces the wait',
-    inShopWithNotifiers({}, async ({ shop, told: receivers, env }) => {
+    inShopWithNotifiers({}, async ({ shop, targets: receivers, env }) => {
       const steps = '- { weight: 50, interval: 3s, approval: true }';
       const run = startShopRelease(shop, { ...receivers.inputs, weights: '', interval: '', steps }, { env });
       await run.said(HOLDING_WEIGHT);
@@ -150,7 +150,7 @@ describe.concurrent('all notification targets together', () => {
 
   test(
     'a sweep finalises the Slack message of a lost runner',
-    inShopWithNotifiers({}, async ({ shop, told: receivers, env, job }) => {
+    inShopWithNotifiers({}, async ({ shop, targets: receivers, env, job }) => {
       const run = startShopRelease(shop, { ...receivers.inputs, interval: '60s' }, { env });
       await run.said(HOLDING_WEIGHT);
       await run.die();
@@ -164,7 +164,7 @@ describe.concurrent('all notification targets together', () => {
 
   test(
     'a job without notification inputs preserves the Slack message for the next job',
-    inShopWithNotifiers({}, async ({ shop, told: receivers, job }) => {
+    inShopWithNotifiers({}, async ({ shop, targets: receivers, job }) => {
       await job(PAUSING_INPUTS);
       await shop.release(buildCommandInputs('sweep'));
       await job(buildCommandInputs('abort'));
@@ -175,7 +175,7 @@ describe.concurrent('all notification targets together', () => {
 
   test(
     'sends no notification for `plan`, `status` or a rejected release',
-    inShopWithNotifiers({}, async ({ told: receivers, job }) => {
+    inShopWithNotifiers({}, async ({ targets: receivers, job }) => {
       const jobs = [
         await job({ command: 'plan' }),
         await job(buildCommandInputs('status')),
@@ -206,7 +206,7 @@ describe.concurrent('failing notification targets', () => {
     const baselines: ReturnType<typeof summarizeRelease>[] = [];
     await inShop({}, async (shop) => void baselines.push(summarizeRelease(shop, await shop.release())))();
     for (const failure of NOTIFICATION_FAILURE_MODES)
-      await inShopWithNotifiers({}, async ({ shop, told: receivers, job }) => {
+      await inShopWithNotifiers({}, async ({ shop, targets: receivers, job }) => {
         await failNotificationTargets(receivers, failure);
         const release = await job();
         const { ms, afterMs, ...summary } = summarizeRelease(shop, release);
@@ -229,7 +229,7 @@ describe.concurrent('failing notification targets', () => {
   ])(
     'slow notifications leave a cancellation with `on-cancel: %s` enough time to set its outputs',
     (onCancel, status) =>
-      inShopWithNotifiers({}, async ({ shop, told: receivers, env }) => {
+      inShopWithNotifiers({}, async ({ shop, targets: receivers, env }) => {
         await failNotificationTargets(receivers, 'slow');
         const run = startShopRelease(
           shop,

@@ -26,8 +26,10 @@ const describeOtherBackendsShare = ({ place, stable, canary, others }: ObservedS
   `${place} ${(others / (stable + canary + others)).toFixed(3)}`;
 
 /** Returns the object with the status that its controller would write. */
-const withControllerStatus = ({ plays, watched }: RouterCase, object: ReturnType<RouterCase['objects']>[number]) =>
-  plays !== undefined && watched.includes(object.kind) ? { ...object, status: plays(object) } : object;
+const withControllerStatus = (
+  { mockStatus, watched }: RouterCase,
+  object: ReturnType<RouterCase['objects']>[number],
+) => (mockStatus !== undefined && watched.includes(object.kind) ? { ...object, status: mockStatus(object) } : object);
 
 const listObjectsOfKinds = (shop: Shop, kinds: readonly { readonly apiVersion: string; readonly kind: string }[]) =>
   kinds.flatMap(({ apiVersion, kind }) => shop.cluster.list(apiVersion, kind, 'shop'));

@@ -27,7 +27,7 @@ const buildStatusFault = (code: number, reason: string): ClusterFault['answer'] 
 });
 
 interface ApiFault {
-  readonly what: string;
+  readonly description: string;
   readonly answer: ClusterFault['answer'];
   /** The number of consecutive requests that get this fault. */
   readonly times: number;
@@ -35,12 +35,12 @@ interface ApiFault {
 }
 
 const API_FAULTS: readonly ApiFault[] = [
-  { what: 'resets connections', answer: { kind: 'reset' }, times: 4 },
-  { what: 'is unavailable', answer: buildStatusFault(503, 'ServiceUnavailable'), times: 4 },
-  { what: 'throttles with 429', answer: buildStatusFault(429, 'TooManyRequests'), times: 3 },
-  { what: 'drops its responses to writes', answer: { kind: 'lost-answer' }, times: 1, isWriteOnly: true },
-  { what: 'reports conflicts', answer: buildStatusFault(409, 'Conflict'), times: 2, isWriteOnly: true },
-  { what: 'does not respond', answer: { kind: 'silence' }, times: 1 },
+  { description: 'resets connections', answer: { kind: 'reset' }, times: 4 },
+  { description: 'is unavailable', answer: buildStatusFault(503, 'ServiceUnavailable'), times: 4 },
+  { description: 'throttles with 429', answer: buildStatusFault(429, 'TooManyRequests'), times: 3 },
+  { description: 'drops its responses to writes', answer: { kind: 'lost-answer' }, times: 1, isWriteOnly: true },
+  { description: 'reports conflicts', answer: buildStatusFault(409, 'Conflict'), times: 2, isWriteOnly: true },
+  { description: 'does not respond', answer: { kind: 'silence' }, times: 1 },
 ];
 
 const isObjectWrite = ({ verb, resource, dryRun }: AuditEntry): boolean =>
@@ -93,8 +93,8 @@ describe.concurrent('a lasting metrics provider outage', () => {
   const cases = sampleCombinations(
     PROVIDER_OUTAGES,
     ['progressing', 'committed'] as const,
-    ([what, answer], phase) => ({
-      what,
+    ([description, answer], phase) => ({
+      description,
       answer,
       phase,
     }),

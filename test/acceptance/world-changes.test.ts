@@ -38,7 +38,7 @@ const MAX_POLLS_TO_DETECT = 3;
 interface DetectionResult {
   readonly release: ReleaseRun;
   /** The number of route reads between the change and the log line that reports it. */
-  readonly looks: number;
+  readonly routeReads: number;
 }
 
 const countRoutePolls = (shop: Shop): number =>
@@ -63,7 +63,7 @@ const runWithChangeDuringStep = async (
     onDetected(line);
   };
   const release = await shop.release({ interval: '60s' }, { onLine });
-  return { release, looks: reads.after - reads.before };
+  return { release, routeReads: reads.after - reads.before };
 };
 
 const expectRolledBack = (release: ReleaseRun, code: string, reason: string): void => {
@@ -104,14 +104,14 @@ describe.concurrent('a GitOps tool that reverts the route', () => {
   test(
     "detects Argo CD's revert of the route at the next poll of a step, and does not undo it",
     inShop({ rps: 50 }, async (shop) => {
-      const { release, looks } = await runWithChangeDuringStep(
+      const { release, routeReads } = await runWithChangeDuringStep(
         shop,
         () => void revertRouteAsArgoCd(shop),
         ARGO_CD_REVERTED,
       );
 
       expectRolledBack(release, 'route-changed', 'The route was changed by Argo CD');
-      expect(looks).toBeLessThanOrEqual(MAX_POLLS_TO_DETECT);
+      expect(routeReads).toBeLessThanOrEqual(MAX_POLLS_TO_DETECT);
       expect(shop.traffic.report().lostBy).toEqual({});
       expectStableRestored(shop);
       await expectCleanedUp(shop);
@@ -123,14 +123,14 @@ describe.concurrent('an object that is deleted during a step', () => {
   test(
     'rolls back at the next poll if the canary Deployment is deleted',
     inShop({ rps: 50 }, async (shop) => {
-      const { release, looks } = await runWithChangeDuringStep(
+      const { release, routeReads } = await runWithChangeDuringStep(
         shop,
         () => deleteShopObject(shop, 'Deployment', 'checkout-canary'),
         DEPLOYMENT_DELETED,
       );
 
       expectRolledBack(release, 'canary-not-ready', 'Deployment checkout-canary was deleted');
-      expect(looks).toBeLessThanOrEqual(MAX_POLLS_TO_DETECT);
+      expect(routeReads).toBeLessThanOrEqual(MAX_POLLS_TO_DETECT);
       expectStableRestored(shop);
       await expectCleanedUp(shop);
     }),
@@ -139,14 +139,14 @@ describe.concurrent('an object that is deleted during a step', () => {
   test(
     'rolls back at the next poll if the canary Service is deleted',
     inShop({ rps: 50 }, async (shop) => {
-      const { release, looks } = await runWithChangeDuringStep(
+      const { release, routeReads } = await runWithChangeDuringStep(
         shop,
         () => deleteShopObject(shop, 'Service', 'checkout-canary'),
         /has no endpoints/,
       );
 
       expectRolledBack(release, 'canary-not-ready', 'Service checkout-canary has no endpoints');
-      expect(looks).toBeLessThanOrEqual(MAX_POLLS_TO_DETECT);
+      expect(routeReads).toBeLessThanOrEqual(MAX_POLLS_TO_DETECT);
       expectStableRestored(shop);
       await expectCleanedUp(shop);
     }),
@@ -155,14 +155,14 @@ describe.concurrent('an object that is deleted during a step', () => {
   test(
     'rolls back and cleans up at the next poll if the route is deleted',
     inShop({ rps: 50 }, async (shop) => {
-      const { release, looks } = await runWithChangeDuringStep(
+      const { release, routeReads } = await runWithChangeDuringStep(
         shop,
         () => deleteShopObject(shop, 'HTTPRoute', 'checkout'),
         ROUTE_MISSING,
       );
 
       expectRolledBack(release, 'route-changed', 'HTTPRoute shop/checkout does not exist');
-      expect(looks).toBeLessThanOrEqual(MAX_POLLS_TO_DETECT);
+      expect(routeReads).toBeLessThanOrEqual(MAX_POLLS_TO_DETECT);
       await expectCleanedUp(shop);
     }),
   );
@@ -170,7 +170,7 @@ describe.concurrent('an object that is deleted during a step', () => {
   test(
     'halts and keeps the weights if the stable Deployment is deleted',
     inShop({ rps: 50 }, async (shop) => {
-      const { release, looks } = await runWithChangeDuringStep(
+      const { release, routeReads } = await runWithChangeDuringStep(
         shop,
         () => deleteShopObject(shop, 'Deployment', 'checkout'),
         DEPLOYMENT_DELETED,
@@ -178,7 +178,7 @@ describe.concurrent('an object that is deleted during a step', () => {
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'halted', 'reason-code': 'stable-changed' });
       expect(release.outputs['reason']).toContain('Deployment checkout was deleted');
-      expect(looks).toBeLessThanOrEqual(MAX_POLLS_TO_DETECT);
+      expect(routeReads).toBeLessThanOrEqual(MAX_POLLS_TO_DETECT);
       expect(readRouteBackends(shop)).toMatchObject([{ weight: 50 }, { name: 'checkout-canary', weight: 50 }]);
     }),
   );
@@ -186,7 +186,7 @@ describe.concurrent('an object that is deleted during a step', () => {
   test(
     "halts and keeps the weights if stable's Service is deleted",
     inShop({ rps: 50 }, async (shop) => {
-      const { release, looks } = await runWithChangeDuringStep(
+      const { release, routeReads } = await runWithChangeDuringStep(
         shop,
         () => deleteShopObject(shop, 'Service', 'checkout'),
         NO_STABLE_PODS,
@@ -194,7 +194,7 @@ describe.concurrent('an object that is deleted during a step', () => {
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'halted', 'reason-code': 'stable-changed' });
       expect(release.outputs['reason']).toContain('Service checkout no longer selects any stable pod');
-      expect(looks).toBeLessThanOrEqual(MAX_POLLS_TO_DETECT);
+      expect(routeReads).toBeLessThanOrEqual(MAX_POLLS_TO_DETECT);
       expect(readRouteBackends(shop)).toMatchObject([{ weight: 50 }, { name: 'checkout-canary', weight: 50 }]);
     }),
   );

@@ -35,7 +35,7 @@ const runNoiseSimulations = async (isShort: boolean, seed: string, only: string)
   const seconds = Math.round((performance.now() - startedAt) / 1_000);
   const { user, system } = process.cpuUsage();
   const cpuSeconds = Math.round((user + system) / 1e6);
-  const sampleSizeText = `${runs.good} good and ${runs.bad} bad releases per cell, ${runs.unasked} good releases for noise without a goal, and a fifth as many with short history`;
+  const sampleSizeText = `${runs.good} good and ${runs.bad} bad releases per cell, ${runs.goodWithoutGoal} good releases for noise without a goal, and a fifth as many with short history`;
   process.stdout.write(
     `## Canary analysis, simulated\n\n${isShort ? 'Short' : 'Full'} form: ${sampleSizeText}; seed \`${seed}\`; ${seconds} s, ${cpuSeconds} s of CPU time.\n\n` +
       [formatGoalTable(goals), formatGoodReleaseTables(results), formatBadReleaseTables(results)].join('\n'),

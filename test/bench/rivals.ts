@@ -145,7 +145,7 @@ const startLaneRelease = (
     const outcome = await verdict;
     await sleep(SETTLE_MS);
     const result = { contender, kind, ...outcome, ...users.of(version), lost: users.lost() - lostBefore };
-    console.log(`${kind.what} (${turn}): ${formatContenderResult(result)}`);
+    console.log(`${kind.description} (${turn}): ${formatContenderResult(result)}`);
     return result;
   };
   return { verdict, result: collectResult() };

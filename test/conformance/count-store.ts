@@ -46,15 +46,19 @@ const getErrorMessage = (sample: Sample | undefined): string => {
 
 export interface VendorConformanceCase {
   readonly name: string;
-  readonly says: string;
+  readonly description: string;
   /** The fault that the mock must inject. A real server cannot be made to fail on demand. */
   readonly trouble?: ProviderFault;
   run(vendor: VendorUnderTest): Promise<void>;
 }
 
-const buildFaultCase = (trouble: ProviderFault, says: string, expectedMessage: RegExp): VendorConformanceCase => ({
+const buildFaultCase = (
+  trouble: ProviderFault,
+  description: string,
+  expectedMessage: RegExp,
+): VendorConformanceCase => ({
   name: trouble,
-  says,
+  description,
   trouble,
   run: async (vendor) => {
     await vendor.add([...buildHits(vendor, STABLE_POD_NAME, 0, 9, 1), ...buildHits(vendor, CANARY_POD_NAME, 0, 3)]);
@@ -72,7 +76,8 @@ const buildFaultCase = (trouble: ProviderFault, says: string, expectedMessage: R
 export const VENDOR_CONFORMANCE_CASES: readonly VendorConformanceCase[] = [
   {
     name: 'value',
-    says: "returns each version's running totals from the first bucket on, including a bucket's first and last second",
+    description:
+      "returns each version's running totals from the first bucket on, including a bucket's first and last second",
     run: async (vendor) => {
       await vendor.add([
         ...buildHits(vendor, STABLE_POD_NAME, 0, 40),
@@ -90,7 +95,7 @@ export const VENDOR_CONFORMANCE_CASES: readonly VendorConformanceCase[] = [
   },
   {
     name: 'number',
-    says: "returns a query's value from the newest bucket that is old enough to trust",
+    description: "returns a query's value from the newest bucket that is old enough to trust",
     run: async (vendor) => {
       await vendor.add([0, 1, 2].flatMap((bucket) => buildHits(vendor, STABLE_POD_NAME, bucket, 2)));
       const [stable, canary] = await vendor.values(2);
@@ -106,7 +111,7 @@ export const VENDOR_CONFORMANCE_CASES: readonly VendorConformanceCase[] = [
   },
   {
     name: 'names',
-    says: "does not count pods whose names merely contain a version's pod name",
+    description: "does not count pods whose names merely contain a version's pod name",
     run: async (vendor) => {
       await vendor.add(
         [STABLE_POD_NAME, `old-${STABLE_POD_NAME}`, `${STABLE_POD_NAME}-job-x2x4z`, CANARY_POD_NAME].flatMap((pod) =>
@@ -121,7 +126,7 @@ export const VENDOR_CONFORMANCE_CASES: readonly VendorConformanceCase[] = [
   },
   {
     name: 'empty',
-    says: 'returns no data instead of 0 if there were no requests',
+    description: 'returns no data instead of 0 if there were no requests',
     run: async (vendor) => {
       assert.deepEqual(
         (await vendor.counts(1)).map(({ kind }) => kind),
@@ -135,7 +140,7 @@ export const VENDOR_CONFORMANCE_CASES: readonly VendorConformanceCase[] = [
   },
   {
     name: 'late',
-    says: 'omits buckets that are too recent or have not arrived, and includes them later',
+    description: 'omits buckets that are too recent or have not arrived, and includes them later',
     run: async (vendor) => {
       await vendor.add([...buildHits(vendor, STABLE_POD_NAME, 0, 10), ...buildHits(vendor, STABLE_POD_NAME, 2, 30)]);
       assert.equal(formatRunningTotals(vendor, (await vendor.counts(2))[0]), '0/0 10/0');
@@ -145,7 +150,7 @@ export const VENDOR_CONFORMANCE_CASES: readonly VendorConformanceCase[] = [
   },
   {
     name: 'corrected',
-    says: 'counts late data for an earlier bucket once, in the next bucket',
+    description: 'counts late data for an earlier bucket once, in the next bucket',
     run: async (vendor) => {
       await vendor.add(buildHits(vendor, STABLE_POD_NAME, 0, 100));
       assert.equal(formatRunningTotals(vendor, (await vendor.counts(1))[0]), '0/0 100/0');
@@ -180,7 +185,7 @@ export const VENDOR_CONFORMANCE_CASES: readonly VendorConformanceCase[] = [
   ),
   {
     name: 'limited',
-    says: 'sends no requests until the Retry-After delay has passed',
+    description: 'sends no requests until the Retry-After delay has passed',
     trouble: 'limited',
     run: async (vendor) => {
       const retryAfterBuckets = Math.ceil(PROVIDER_RETRY_AFTER_MS / vendor.bucketMs);

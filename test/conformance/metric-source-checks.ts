@@ -14,7 +14,7 @@ import {
 /** Defines the tests of a metrics provider's pre-flight check. */
 export const defineProviderCheckTests = (
   name: string,
-  { signal, subject, checkOf, playable }: ProviderHarness,
+  { signal, subject, checkOf, filterPossible }: ProviderHarness,
 ): void => {
   describe(`${name}: pre-flight check`, () => {
     test('reports no findings for a query that returns a value', async () => {
@@ -22,7 +22,7 @@ export const defineProviderCheckTests = (
     });
 
     test.each(
-      playable([
+      filterPossible([
         ['several series', { kind: 'several' }, 'metric-invalid'],
         ['no series', { kind: 'empty' }, 'metric-not-found'],
         ['a refusal of the query', { kind: 'invalid' }, 'metric-invalid'],

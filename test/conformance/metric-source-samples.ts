@@ -14,7 +14,7 @@ import {
 /** Defines the tests of the samples that one poll returns, and that they contain no secrets. */
 export const defineProviderSampleTests = (
   name: string,
-  { signal, subject, sampleOf, playable }: ProviderHarness,
+  { signal, subject, sampleOf, filterPossible }: ProviderHarness,
 ): void => {
   describe(`${name}: samples`, () => {
     test("returns a query's value with its timestamp", async () => {
@@ -31,7 +31,7 @@ export const defineProviderSampleTests = (
     );
 
     test.each(
-      playable([
+      filterPossible([
         ['401', { kind: 'status', status: 401 }, 'rejected the credentials'],
         ['403', { kind: 'status', status: 403 }, 'rejected the credentials'],
         ['404', { kind: 'status', status: 404 }, '404'],

@@ -88,7 +88,7 @@ type ResponseCase = [name: string, scripted: ScriptedResponse, expected: string]
 export interface ProviderHarness {
   readonly signal: AbortSignal;
   /** Filters out the responses that this kind of metrics provider cannot receive. */
-  playable(rows: readonly ResponseCase[]): readonly ResponseCase[];
+  filterPossible(rows: readonly ResponseCase[]): readonly ResponseCase[];
   subject<Value>(
     script: (query: string, subject: () => ProviderFixture) => ScriptedResponse,
     act: (subject: ProviderFixture) => Promise<Value>,
@@ -144,6 +144,6 @@ export const createProviderHarness = (
     sampleOf: runSample,
     historyOf: runHistory,
     checkOf: runCheck,
-    playable: (rows) => rows.filter(([name]) => !impossibleResponses.includes(name)),
+    filterPossible: (rows) => rows.filter(([name]) => !impossibleResponses.includes(name)),
   };
 };

@@ -8,8 +8,8 @@ import { type ClusterSnapshot, createClusterSnapshot, getSnapshotObject, type Sn
 
 /** A snapshot of the user's objects at one stage of a release. */
 export interface RouteStage {
-  /** A label for the stage, such as `at 25 %`. */
-  readonly what: string;
+  /** A description of the stage, such as `at 25 %`. */
+  readonly description: string;
   /** The canary's share of traffic, from 0 to 1. */
   readonly canary: number;
   readonly objects: readonly KubeObject[];
@@ -39,7 +39,7 @@ export const simulateRouteRelease = (
   const driver = createRouterDriver({ router, target, written: [route] }, guard);
   const before = createClusterSnapshot(entries);
   const captureStage = (label: string, weight: BasisPoints, world: ClusterSnapshot): RouteStage => ({
-    what: label,
+    description: label,
     canary: weight / 10_000,
     objects: entries.map(({ ref }) => getSnapshotObject(world, ref)),
   });

@@ -10,7 +10,7 @@ import { buildTestPlan, buildTestRollout } from '../fakes/rollout.ts';
 import type { AdminConnection, GrantedRbacRule } from './api-client.ts';
 
 interface StateStoreTestContext {
-  entrance: AdminConnection;
+  connection: AdminConnection;
   admin: Cluster;
 }
 
@@ -121,11 +121,11 @@ const defineCommandTests = (context: StateStoreTestContext): void => {
     ['through a watch of its ConfigMap', 'watched', true],
     ['by polling, without the `watch` permission', 'polled', false],
   ])('receives a submitted command %s, and acknowledges it', async (_how, deployment, withWatch) => {
-    const { entrance, admin } = context;
-    const { namespace } = entrance;
+    const { connection, admin } = context;
+    const { namespace } = connection;
     let requests = 0;
-    const token = await entrance.grant(buildStateStoreRbacRules(`canary-rollout-${deployment}`, withWatch));
-    const cluster = createClusterWithToken(entrance, token, () => {
+    const token = await connection.grant(buildStateStoreRbacRules(`canary-rollout-${deployment}`, withWatch));
+    const cluster = createClusterWithToken(connection, token, () => {
       requests += 1;
     });
     const store = createTestStateStore(cluster, namespace, deployment);
@@ -159,7 +159,7 @@ const defineCommandTests = (context: StateStoreTestContext): void => {
   });
 
   test('keeps the later of two commands pending when the first is acknowledged', async () => {
-    const { namespace } = context.entrance;
+    const { namespace } = context.connection;
     const store = createTestStateStore(context.admin, namespace, 'words');
     await store.acquire({ id: 'run-1', runUrl: null }, signal);
     await store.save(buildRolloutForDeployment(namespace, 'words'), signal);
@@ -181,7 +181,7 @@ const defineCommandTests = (context: StateStoreTestContext): void => {
   });
 
   test('reads and acknowledges a command that was annotated with kubectl', async () => {
-    const { namespace } = context.entrance;
+    const { namespace } = context.connection;
     const store = createTestStateStore(context.admin, namespace, 'hand');
     const ref = createObjectRef(CONFIG_MAP, namespace, 'canary-rollout-hand');
     await store.acquire({ id: 'run-1', runUrl: null }, signal);
@@ -204,7 +204,7 @@ const defineCommandTests = (context: StateStoreTestContext): void => {
 const defineLockTests = (context: StateStoreTestContext): void => {
   const createStores = (deployment: string, count: number): readonly StateStore[] =>
     Array.from({ length: count }, () =>
-      createTestStateStore(context.admin, context.entrance.namespace, deployment, nonWaitingClock),
+      createTestStateStore(context.admin, context.connection.namespace, deployment, nonWaitingClock),
     );
   const raceForLock = async (stores: readonly StateStore[]): Promise<readonly (readonly [string, StateStore])[]> =>
     Promise.all(
@@ -227,7 +227,7 @@ const defineLockTests = (context: StateStoreTestContext): void => {
   });
 
   test('recreates a deleted Lease, and only one of two runs gets it', async () => {
-    const { namespace } = context.entrance;
+    const { namespace } = context.connection;
     const ref = createObjectRef(LEASE, namespace, 'canary-rollout-deleted');
     const [holderStore, rivalStore] = createStores('deleted', 2);
     await holderStore?.acquire({ id: 'ours', runUrl: null }, signal);
@@ -253,7 +253,7 @@ const defineLockTests = (context: StateStoreTestContext): void => {
   });
 
   test('a run that lost its lock cannot renew it, save state or release it', async () => {
-    const { namespace } = context.entrance;
+    const { namespace } = context.connection;
     const [zombie, next] = createStores('zombie', 2);
     await zombie?.acquire({ id: 'same', runUrl: null }, signal);
     await zombie?.save(buildRolloutForDeployment(namespace, 'zombie'), signal);
@@ -277,7 +277,7 @@ const defineLockTests = (context: StateStoreTestContext): void => {
 
 const defineRolloutListingTests = (context: StateStoreTestContext): void => {
   test('lists open rollouts in one namespace and in all namespaces', async () => {
-    const connection = context.entrance;
+    const connection = context.connection;
     const { namespace } = connection;
     const store = createTestStateStore(context.admin, namespace, 'listed');
     await store.acquire({ id: 'run-1', runUrl: null }, signal);
@@ -303,8 +303,8 @@ const defineRolloutListingTests = (context: StateStoreTestContext): void => {
 export const defineStateStoreConformanceTests = (connect: () => Promise<AdminConnection>): void => {
   const context = {} as StateStoreTestContext;
   beforeAll(async () => {
-    context.entrance = await connect();
-    context.admin = createClusterWithToken(context.entrance, getBearerToken(context.entrance));
+    context.connection = await connect();
+    context.admin = createClusterWithToken(context.connection, getBearerToken(context.connection));
   });
   defineCommandTests(context);
   defineLockTests(context);

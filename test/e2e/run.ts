@@ -82,7 +82,7 @@ const runSuite = async (
       `${error instanceof Error ? error.stack : error}${cause}`,
     );
   }
-  recorder.took(suite.name, (Date.now() - startedAt) / 1000);
+  recorder.recordDuration(suite.name, (Date.now() - startedAt) / 1000);
   for (const namespace of context.opened) await deleteCostlyObjects(context, namespace);
 };
 
@@ -95,7 +95,7 @@ const runSuitesOnStack = async ({ suites, full, seed, only }: Options): Promise<
   const recorder = createResultRecorder(console.log);
   const context = { stack, github, kube: createE2eKubeClient(stack.certificate, stack.token), seed, full, only };
   const run = (suite: E2eSuite): Promise<void> => runSuite(suite, context, recorder);
-  const isAlone = ({ alone }: E2eSuite): boolean => (alone === 'full' ? full : alone);
+  const isAlone = ({ runsAlone }: E2eSuite): boolean => (runsAlone === 'full' ? full : runsAlone);
   const parallelSuites = suites.filter((suite) => !isAlone(suite));
   await runSuitesInParallel(parallelSuites, MAX_CONCURRENT_RELEASES[full ? 'full' : 'short'], run);
   for (const suite of suites.filter(isAlone)) await run(suite);
@@ -116,7 +116,7 @@ const runSuitesOnStack = async ({ suites, full, seed, only }: Options): Promise<
   const keepLogs = recorder.failed() > 0;
   await stack.stop({ keepLogs });
   github.stop();
-  console.log(`\n${formatSuiteSummaryTable(recorder.accounts())}\n`);
+  console.log(`\n${formatSuiteSummaryTable(recorder.results())}\n`);
   if (keepLogs) console.log(`      logs of the stack: ${stack.folders.run}/logs`);
   console.log(`${recorder.passed()} passed, ${recorder.failed()} failed in ${formatElapsedSeconds(startedAt)}`);
   process.exit(recorder.failed() === 0 ? 0 : 1); // Watches and keep-alive connections would keep the process alive.

@@ -9,7 +9,7 @@ import { getRunStatusOutput, listWeightChanges } from './trace-queries.ts';
 /** The result of running a schedule, with the invariants that it violated. */
 export interface ScheduleResult {
   readonly schedule: Schedule;
-  readonly broken: readonly InvariantViolation[];
+  readonly violations: readonly InvariantViolation[];
   /** A hash of the whole trace, which is always the same for the same schedule. */
   readonly hash: string;
   readonly ended: string;
@@ -35,7 +35,7 @@ const formatTimeline = (trace: ScheduleTrace): readonly string[] => {
     when,
     text: `canary weight ${Math.round(to * 1000) / 10}%${byHand ? ', set externally' : ''}`,
   }));
-  const events = trace.happened.map(({ at: when, act }) => ({ when, text: JSON.stringify(act) }));
+  const events = trace.firedEvents.map(({ at: when, action }) => ({ when, text: JSON.stringify(action) }));
   const moments = [...trace.moments].map(([moment, when]) => ({ when, text: moment }));
   return [...moments, ...weightChanges, ...events]
     .sort((a, b) => a.when - b.when)
@@ -44,10 +44,10 @@ const formatTimeline = (trace: ScheduleTrace): readonly string[] => {
 
 export const runAndCheckSchedule = async (virtual: VirtualEnvironment, schedule: Schedule): Promise<ScheduleResult> => {
   const trace = await runSchedule(virtual, schedule);
-  const runs = [...trace.runs, ...trace.rescues];
+  const runs = [...trace.runs, ...trace.recoveryRuns];
   return {
     schedule,
-    broken: findInvariantViolations(trace),
+    violations: findInvariantViolations(trace),
     hash: hashTrace(trace),
     ended: runs.map(describeRunOutcome).join('; '),
     lines: [

@@ -92,7 +92,7 @@ const withRandomSelectorSwitch = (shape: ReleaseShape, random: Random): ReleaseS
     ? { ...shape, route: 'selector', weights: [0, 100], promoteAt: '100' }
     : shape;
 
-const EARLY_EXPOSURE_CHOICES: WeightedChoices<ReleaseShape['ahead']> = [
+const EARLY_EXPOSURE_CHOICES: WeightedChoices<ReleaseShape['earlyExposure']> = [
   [null, 6],
   ['preview', 2],
   ['match', 1],
@@ -166,10 +166,10 @@ const drawScheduledEvent = (random: Random): ScheduledEvent => {
     ['change', 6],
     ['run', 3],
   ]);
-  const scheduleEvent = (moments: WeightedChoices<TriggerPhase>, act: EventAction): ScheduledEvent => ({
+  const scheduleEvent = (moments: WeightedChoices<TriggerPhase>, action: EventAction): ScheduledEvent => ({
     moment: pickWeighted(random, moments),
     afterMs: random() < 0.4 ? 0 : drawIntegerBetween(random, 1, 4_000),
-    act,
+    action,
   });
   switch (kind) {
     case 'trouble': {
@@ -191,7 +191,7 @@ const drawScheduledEvent = (random: Random): ScheduledEvent => {
     case 'change':
       // Delays the change a little, because no weight has been set yet when the phase begins.
       return {
-        ...scheduleEvent(HELD_WEIGHT_PHASE_CHOICES, { kind, what: pickWeighted(random, CHANGE_CHOICES) }),
+        ...scheduleEvent(HELD_WEIGHT_PHASE_CHOICES, { kind, change: pickWeighted(random, CHANGE_CHOICES) }),
         afterMs: drawIntegerBetween(random, 300, 3_000),
       };
     default:
@@ -203,20 +203,20 @@ const drawScheduledEvent = (random: Random): ScheduledEvent => {
 };
 
 const LIFECYCLE_EVENT_CHOICES: WeightedChoices<Omit<ScheduledEvent, 'afterMs'>> = [
-  [{ moment: 'committed', act: { kind: 'change', what: 'canary evicted' } }, 4],
-  [{ moment: 'progressing', act: { kind: 'change', what: 'canary evicted' } }, 1],
-  [{ moment: 'progressing', act: { kind: 'change', what: 'tag moved' } }, 3],
-  [{ moment: 'progressing', act: { kind: 'change', what: 'stable paused' } }, 1],
-  [{ moment: 'progressing', act: { kind: 'change', what: 'stable restarted' } }, 1],
-  [{ moment: 'committed', act: { kind: 'change', what: 'stable restarted' } }, 1],
-  [{ moment: 'progressing', act: { kind: 'run', image: 'other', as: 'older push' } }, 1],
-  [{ moment: 'over', act: { kind: 'run', image: 'other', as: 'older push' } }, 3],
-  [{ moment: 'progressing', act: { kind: 'command', word: 'abort', by: 'job of an older run' } }, 1],
-  [{ moment: 'progressing', act: { kind: 'command', word: 'promote', by: 'job of an older run' } }, 1],
-  [{ moment: 'over', act: { kind: 'run', image: 'same', as: 're-run' } }, 1],
+  [{ moment: 'committed', action: { kind: 'change', change: 'canary evicted' } }, 4],
+  [{ moment: 'progressing', action: { kind: 'change', change: 'canary evicted' } }, 1],
+  [{ moment: 'progressing', action: { kind: 'change', change: 'tag moved' } }, 3],
+  [{ moment: 'progressing', action: { kind: 'change', change: 'stable paused' } }, 1],
+  [{ moment: 'progressing', action: { kind: 'change', change: 'stable restarted' } }, 1],
+  [{ moment: 'committed', action: { kind: 'change', change: 'stable restarted' } }, 1],
+  [{ moment: 'progressing', action: { kind: 'run', image: 'other', as: 'older push' } }, 1],
+  [{ moment: 'over', action: { kind: 'run', image: 'other', as: 'older push' } }, 3],
+  [{ moment: 'progressing', action: { kind: 'command', word: 'abort', by: 'job of an older run' } }, 1],
+  [{ moment: 'progressing', action: { kind: 'command', word: 'promote', by: 'job of an older run' } }, 1],
+  [{ moment: 'over', action: { kind: 'run', image: 'same', as: 're-run' } }, 1],
 ];
 
-const RE_RUN: ScheduledEvent = { moment: 'over', afterMs: 500, act: { kind: 'run', image: 'same', as: 're-run' } };
+const RE_RUN: ScheduledEvent = { moment: 'over', afterMs: 500, action: { kind: 'run', image: 'same', as: 're-run' } };
 
 /**
  * Draws an eviction, a moved tag, an out-of-order run or a similar event. A job that ends at a gate and is not resumed
@@ -235,9 +235,11 @@ const APPROVAL_DELAY_MS = 14_000;
 /** Draws the `resume` command for a release that waits for a person. One in five gets none. */
 const drawResumeCommands = (random: Random, { approval, until }: ReleaseShape): readonly ScheduledEvent[] => {
   if (approval && random() < 0.8)
-    return [{ moment: 'progressing', afterMs: APPROVAL_DELAY_MS, act: { kind: 'command', word: 'resume', by: 'job' } }];
+    return [
+      { moment: 'progressing', afterMs: APPROVAL_DELAY_MS, action: { kind: 'command', word: 'resume', by: 'job' } },
+    ];
   if (until !== null && random() < 0.8)
-    return [{ moment: 'over', afterMs: 1_000, act: { kind: 'command', word: 'resume', by: 'job' } }];
+    return [{ moment: 'over', afterMs: 1_000, action: { kind: 'command', word: 'resume', by: 'job' } }];
   return [];
 };
 
@@ -267,15 +269,15 @@ export const drawSchedule = (seed: number): Schedule => {
   const randomEvents = Array.from({ length: count }, () => drawScheduledEvent(random));
   const confirmsMs = random() < 0.3 ? drawIntegerBetween(random, 1_500, 6_000) : FAST_CONFIRMATION_MS;
   const isChanged = randomEvents.some(
-    ({ act }) => act.kind === 'change' && !ALWAYS_DETECTED_CHANGES.includes(act.what),
+    ({ action }) => action.kind === 'change' && !ALWAYS_DETECTED_CHANGES.includes(action.change),
   );
   const timedShape = isChanged ? { ...shape, intervalMs: POLLED_INTERVAL_MS } : shape;
   const resumeCommands = drawResumeCommands(random, shape);
-  const ahead = shape.route === 'httproute' ? pickWeighted(random, EARLY_EXPOSURE_CHOICES) : null;
+  const earlyExposure = shape.route === 'httproute' ? pickWeighted(random, EARLY_EXPOSURE_CHOICES) : null;
   // A cohort and copies are a step before the one that asks.
-  const extraDelayMs = ahead === 'match' || ahead === 'mirror' ? confirmsMs + shape.intervalMs : 0;
+  const extraDelayMs = earlyExposure === 'match' || earlyExposure === 'mirror' ? confirmsMs + shape.intervalMs : 0;
   const lifecycle = drawLifecycleEvents(random, shape.until !== null && resumeCommands.length === 0);
-  const happenings = [
+  const events = [
     ...resumeCommands.map((event) => ({ ...event, afterMs: event.afterMs + extraDelayMs })),
     ...randomEvents,
     ...lifecycle,
@@ -283,8 +285,8 @@ export const drawSchedule = (seed: number): Schedule => {
   const load = createRandomStream(seed * 7_919 + 53)() < 0.125 && ({ hasLoad: true } as const);
   const hold =
     createRandomStream(seed * 7_919 + 71)() < 0.125 && shape.route !== 'replicas' && ({ holdsFailed: true } as const);
-  const canStick = shape.route === 'httproute' && ahead !== 'preview';
+  const canStick = shape.route === 'httproute' && earlyExposure !== 'preview';
   const sticky = canStick && createRandomStream(seed * 6_007 + 3)() < 0.25 && ({ sticky: true } as const);
   const options = { ...load, ...hold, ...sticky, ...drawWholeReleaseMethod(seed, shape) };
-  return { seed, app, shape: { ...timedShape, ahead, ...options }, latency, confirmsMs, happenings };
+  return { seed, app, shape: { ...timedShape, earlyExposure, ...options }, latency, confirmsMs, events };
 };

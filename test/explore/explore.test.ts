@@ -22,18 +22,18 @@ describe('a release with random faults', () => {
   test.each(SEEDS)('violates no invariant in a release with random faults: seed %i', async (seed) => {
     const result = await runAndCheckSchedule(virtual, drawSchedule(seed));
 
-    expect(result.broken, [...describeSchedule(result.schedule), ...result.lines].join('\n')).toEqual([]);
+    expect(result.violations, [...describeSchedule(result.schedule), ...result.lines].join('\n')).toEqual([]);
   });
 
   test('rolls back the recovery release if its weights are edited, without violating an invariant', async () => {
-    const happenings = [
-      { moment: 'preparing', afterMs: 337, act: { kind: 'kill', hasPost: false } },
-      { moment: 'progressing', afterMs: 0, act: { kind: 'change', what: 'weights edited' } },
+    const events = [
+      { moment: 'preparing', afterMs: 337, action: { kind: 'kill', hasPost: false } },
+      { moment: 'progressing', afterMs: 0, action: { kind: 'change', change: 'weights edited' } },
     ] as const;
-    const result = await runAndCheckSchedule(virtual, { ...drawSchedule(168), happenings });
+    const result = await runAndCheckSchedule(virtual, { ...drawSchedule(168), events });
 
     expect(result.ended).toContain('rescue 1 (run) rolled-back, route-changed');
-    expect(result.broken).toEqual([]);
+    expect(result.violations).toEqual([]);
   });
 
   test('gives a byte-identical trace for a seed, whatever ran before it', async () => {
@@ -72,24 +72,26 @@ describe('schedule shrinking', () => {
   /** A fake run whose invariant is violated by a kill event, whatever else happens. */
   const runSchedule = async (schedule: Schedule): Promise<ScheduleResult> => ({
     schedule,
-    broken: schedule.happenings.some(({ act }) => act.kind === 'kill') ? [{ says: invariantName, seen: '' }] : [],
+    violations: schedule.events.some(({ action }) => action.kind === 'kill')
+      ? [{ description: invariantName, observed: '' }]
+      : [],
     hash: '',
     ended: '',
     lines: [],
   });
 
   test('shrinks a schedule to only the events that violate the invariant', async () => {
-    const kill = { moment: 'progressing', afterMs: 900, act: { kind: 'kill', hasPost: true } } as const;
-    const edit = { moment: 'preparing', afterMs: 0, act: { kind: 'change', what: 'weights edited' } } as const;
-    const schedule = { ...drawSchedule(1), happenings: [edit, kill, edit] };
+    const kill = { moment: 'progressing', afterMs: 900, action: { kind: 'kill', hasPost: true } } as const;
+    const edit = { moment: 'preparing', afterMs: 0, action: { kind: 'change', change: 'weights edited' } } as const;
+    const schedule = { ...drawSchedule(1), events: [edit, kill, edit] };
     const shortest = await shrinkSchedule(runSchedule, await runSchedule(schedule), invariantName, 100);
 
-    expect(shortest.schedule.happenings).toEqual([{ ...kill, afterMs: 0 }]);
+    expect(shortest.schedule.events).toEqual([{ ...kill, afterMs: 0 }]);
     expect(shortest.schedule.shape.weights).toEqual([20, 60]);
   });
 
   test('returns the schedule unshrunk if no attempts are allowed', async () => {
-    const schedule = { ...drawSchedule(1), happenings: [] };
+    const schedule = { ...drawSchedule(1), events: [] };
 
     expect((await shrinkSchedule(runSchedule, await runSchedule(schedule), invariantName, 0)).schedule).toBe(schedule);
   });

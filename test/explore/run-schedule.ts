@@ -35,9 +35,9 @@ interface ScheduleRun {
   readonly schedule: Schedule;
   readonly servers: FaultableServers;
   readonly runs: ActiveRun[];
-  readonly happened: FiredEvent[];
+  readonly firedEvents: FiredEvent[];
   /** The events that have been scheduled but have not finished. */
-  readonly under: Set<Promise<void>>;
+  readonly pendingEvents: Set<Promise<void>>;
 }
 
 const STATE_CONFIGMAP = 'canary-rollout-checkout';
@@ -68,32 +68,32 @@ const annotateCommand = ({ sandbox: { cluster } }: ScheduleRun, word: CommandWor
   cluster.apply([{ ...configMap, metadata: { ...configMap.metadata, annotations } }]);
 };
 
-const performEventAction = async (scheduleRun: ScheduleRun, act: EventAction): Promise<unknown> => {
+const performEventAction = async (scheduleRun: ScheduleRun, action: EventAction): Promise<unknown> => {
   const { sandbox, schedule, servers, runs } = scheduleRun;
-  switch (act.kind) {
+  switch (action.kind) {
     case 'trouble':
-      return injectServerFault(servers, act);
+      return injectServerFault(servers, action);
     case 'cancel':
       return runs[0]?.cancel();
     case 'kill':
-      return runs[0]?.kill(act.hasPost);
+      return runs[0]?.kill(action.hasPost);
     case 'change':
-      return scheduleRun.journal.byHand(() => applyExternalChange(sandbox, schedule, act.what));
+      return scheduleRun.journal.byHand(() => applyExternalChange(sandbox, schedule, action.change));
     case 'sweep':
       return startNumberedRun(scheduleRun, { inputs: buildCommandInputs(scheduleRun, 'sweep') }).ended;
     case 'run': {
-      const image = act.image === 'same' ? getImageForBehaviour(schedule.app) : SECOND_RUN_IMAGE;
+      const image = action.image === 'same' ? getImageForBehaviour(schedule.app) : SECOND_RUN_IMAGE;
       return startNumberedRun(scheduleRun, {
         inputs: { ...buildInputsForShape(schedule.shape, sandbox.prometheus.url), image },
-        as: act.as,
+        as: action.as,
       }).ended;
     }
     case 'command': {
-      if (act.by === 'annotation') return annotateCommand(scheduleRun, act.word);
-      const event = act.by === 'comment' ? { event: postCommandComment(sandbox, act.word) } : {};
-      const as = act.by === 'job of an older run' ? 'older push' : undefined;
+      if (action.by === 'annotation') return annotateCommand(scheduleRun, action.word);
+      const event = action.by === 'comment' ? { event: postCommandComment(sandbox, action.word) } : {};
+      const as = action.by === 'job of an older run' ? 'older push' : undefined;
       return startNumberedRun(scheduleRun, {
-        inputs: buildCommandInputs(scheduleRun, act.word),
+        inputs: buildCommandInputs(scheduleRun, action.word),
         checkout: getImageForBehaviour(schedule.app),
         as,
         ...event,
@@ -104,15 +104,15 @@ const performEventAction = async (scheduleRun: ScheduleRun, act: EventAction): P
 
 /** Starts the timers of the events that are scheduled for this phase. */
 const startPhaseEvents = (scheduleRun: ScheduleRun, moment: TriggerPhase): void => {
-  for (const event of scheduleRun.schedule.happenings) {
+  for (const event of scheduleRun.schedule.events) {
     if (event.moment !== moment) continue;
     const fireEvent = async (): Promise<void> => {
       await new Promise((resolve) => setTimeout(resolve, event.afterMs));
-      scheduleRun.happened.push({ at: Date.now(), act: event.act });
-      await performEventAction(scheduleRun, event.act);
+      scheduleRun.firedEvents.push({ at: Date.now(), action: event.action });
+      await performEventAction(scheduleRun, event.action);
     };
-    const work = fireEvent().finally(() => scheduleRun.under.delete(work));
-    scheduleRun.under.add(work);
+    const work = fireEvent().finally(() => scheduleRun.pendingEvents.delete(work));
+    scheduleRun.pendingEvents.add(work);
   }
 };
 
@@ -127,7 +127,7 @@ const runRecoveryReleases = async (scheduleRun: ScheduleRun): Promise<readonly R
   const rescues: RunRecord[] = [];
   const { shape } = schedule;
   const baseInputs = {
-    ...buildInputsForShape({ ...shape, approval: false, metrics: 'none', ahead: null }, sandbox.prometheus.url),
+    ...buildInputsForShape({ ...shape, approval: false, metrics: 'none', earlyExposure: null }, sandbox.prometheus.url),
     until: '',
   };
   const release = {
@@ -150,12 +150,22 @@ const setUpScheduleRun = async (schedule: Schedule): Promise<ScheduleRun> => {
     github: sandbox.github,
   };
   const journal = startJournal(sandbox, (moment) => startPhaseEvents(scheduleRun, moment));
-  const scheduleRun: ScheduleRun = { sandbox, journal, schedule, servers, runs: [], happened: [], under: new Set() };
+  const scheduleRun: ScheduleRun = {
+    sandbox,
+    journal,
+    schedule,
+    servers,
+    runs: [],
+    firedEvents: [],
+    pendingEvents: new Set(),
+  };
   return scheduleRun;
 };
 
-const runAllReleases = async (scheduleRun: ScheduleRun): Promise<Pick<ScheduleTrace, 'runs' | 'open' | 'rescues'>> => {
-  const { schedule, sandbox, journal, servers, under, runs } = scheduleRun;
+const runAllReleases = async (
+  scheduleRun: ScheduleRun,
+): Promise<Pick<ScheduleTrace, 'runs' | 'open' | 'recoveryRuns'>> => {
+  const { schedule, sandbox, journal, servers, pendingEvents, runs } = scheduleRun;
   const hasFaultOn = (side: string): boolean =>
     listScheduledActions(schedule, 'trouble').some((trouble) => trouble.side === side);
   const metricsUrl = hasFaultOn('metrics') ? servers.metrics.url : sandbox.prometheus.url;
@@ -164,10 +174,14 @@ const runAllReleases = async (scheduleRun: ScheduleRun): Promise<Pick<ScheduleTr
   journal.enter('checking');
   await firstRun.ended;
   journal.enter('over');
-  while (under.size > 0) await Promise.all(under);
+  while (pendingEvents.size > 0) await Promise.all(pendingEvents);
   const runRecords = await Promise.all(runs.map((run) => run.ended));
   await waitForPodCleanup(sandbox);
-  return { runs: runRecords, open: listRolloutLeftovers(sandbox), rescues: await runRecoveryReleases(scheduleRun) };
+  return {
+    runs: runRecords,
+    open: listRolloutLeftovers(sandbox),
+    recoveryRuns: await runRecoveryReleases(scheduleRun),
+  };
 };
 
 /** Waits briefly for the canary's pods to be garbage-collected, so that any effect on users is recorded. */
@@ -177,18 +191,18 @@ const waitForPodCleanup = (sandbox: Sandbox): Promise<void> =>
 const collectTrace = (
   scheduleRun: ScheduleRun,
   startedAt: number,
-): Omit<ScheduleTrace, 'runs' | 'open' | 'rescues'> => {
-  const { schedule, sandbox, journal, happened } = scheduleRun;
+): Omit<ScheduleTrace, 'runs' | 'open' | 'recoveryRuns'> => {
+  const { schedule, sandbox, journal, firedEvents } = scheduleRun;
   const { cluster, github, traffic } = sandbox;
   return {
     schedule,
     startedAt,
-    happened,
+    firedEvents,
     moments: journal.moments,
     versions: journal.versions,
     users: traffic.records.filter(({ at }) => at >= startedAt),
     writes: cluster.writes(),
-    remains: listRolloutLeftovers(sandbox),
+    leftovers: listRolloutLeftovers(sandbox),
     comments: github.comments,
     reactions: github.reactions,
     statuses: github.statuses,

@@ -19,16 +19,16 @@ const printLines = (...lines: readonly string[]): void => void process.stdout.wr
 const listSeeds = (from: number, count: number): readonly number[] =>
   Array.from({ length: count }, (_, index) => from + index);
 
-const formatViolations = ({ broken }: ScheduleResult): readonly string[] =>
-  broken.map(({ says, seen }) => `  ✗ ${says}: ${seen}`);
+const formatViolations = ({ violations }: ScheduleResult): readonly string[] =>
+  violations.map(({ description, observed }) => `  ✗ ${description}: ${observed}`);
 
 const formatShrunkFinding = (
   { schedule }: ScheduleResult,
   shortest: ScheduleResult,
-  says: string,
+  description: string,
 ): readonly string[] => [
-  `\n✗ seed ${schedule.seed}: ${says}`,
-  `  observed: ${shortest.broken.find((violation) => violation.says === says)?.seen}`,
+  `\n✗ seed ${schedule.seed}: ${description}`,
+  `  observed: ${shortest.violations.find((violation) => violation.description === description)?.observed}`,
   '  shortest schedule that violates the invariant:',
   ...describeSchedule(shortest.schedule).map((line) => `    ${line}`),
   `  outcomes: ${shortest.ended}`,
@@ -46,17 +46,21 @@ const exploreSeeds = async ({ from, count, each, workers }: ExploreOptions): Pro
     const runSchedule = (schedule: Schedule): Promise<ScheduleResult> => worker.ask({ source: PROGRAM_PATH, schedule });
     const result = await runSchedule(drawSchedule(seed));
     if (each) printLines(`${seed} ${result.hash} ${result.ended}`);
-    for (const { says } of result.broken) {
-      const before = violationCounts.get(says) ?? 0;
-      violationCounts.set(says, before + 1);
+    for (const { description } of result.violations) {
+      const before = violationCounts.get(description) ?? 0;
+      violationCounts.set(description, before + 1);
       if (before === 0)
         printLines(
-          ...formatShrunkFinding(result, await shrinkSchedule(runSchedule, result, says, MAX_SHRINK_ATTEMPTS), says),
+          ...formatShrunkFinding(
+            result,
+            await shrinkSchedule(runSchedule, result, description, MAX_SHRINK_ATTEMPTS),
+            description,
+          ),
         );
     }
   });
   printLines('', `${seeds.length} releases from seed ${from}: ${violationCounts.size} invariants violated`);
-  printLines(...[...violationCounts].map(([says, times]) => `  ${says}: violated in ${times} releases`));
+  printLines(...[...violationCounts].map(([description, times]) => `  ${description}: violated in ${times} releases`));
   return violationCounts.size === 0 ? 0 : 1;
 };
 
@@ -65,7 +69,7 @@ const printScheduleRun = async (schedule: Schedule): Promise<number> => {
   const state = { isKept: false };
   await runOnWorkers(1, [schedule], async (worker) => {
     const result = await worker.ask({ source: PROGRAM_PATH, schedule });
-    state.isKept = result.broken.length === 0;
+    state.isKept = result.violations.length === 0;
     printLines(
       ...describeSchedule(schedule),
       '',
@@ -80,7 +84,7 @@ const printScheduleRun = async (schedule: Schedule): Promise<number> => {
 
 interface DefectDetection {
   readonly after: number;
-  readonly says: string;
+  readonly description: string;
 }
 
 /** Returns the first release in which the defect violates an invariant, or null if there is none. */
@@ -93,12 +97,14 @@ const searchSeedsForDefect = async (
   try {
     for (const [index, seed] of seeds.entries()) {
       const schedule = drawSchedule(seed);
-      const { broken } = await worker.ask({ source, schedule });
-      if (broken.length === 0) continue;
+      const { violations } = await worker.ask({ source, schedule });
+      if (violations.length === 0) continue;
       // A violation that also occurs without the defect does not count as detecting it.
       const baseline = await worker.ask({ source: PROGRAM_PATH, schedule });
-      const newViolation = broken.find(({ says }) => !baseline.broken.some((violation) => violation.says === says));
-      if (newViolation !== undefined) return { after: index + 1, says: newViolation.says };
+      const newViolation = violations.find(
+        ({ description }) => !baseline.violations.some((violation) => violation.description === description),
+      );
+      if (newViolation !== undefined) return { after: index + 1, description: newViolation.description };
     }
     return null;
   } finally {
@@ -115,7 +121,9 @@ const verifyDefectsAreDetected = async ({ from, count, only, workers }: ExploreO
   await runOnWorkers(workers, selectedDefects, async (worker, defect) => {
     const detection = await searchSeedsForDefect(worker, defect, seeds);
     if (detection === null) missed.push(defect.name);
-    printLines(`| ${defect.name} | ${defect.file} | ${detection?.after ?? '–'} | ${detection?.says ?? 'not found'} |`);
+    printLines(
+      `| ${defect.name} | ${defect.file} | ${detection?.after ?? '–'} | ${detection?.description ?? 'not found'} |`,
+    );
   });
   printLines(
     '',

@@ -38,7 +38,7 @@ export type EventAction =
       readonly word: CommandWord;
       readonly by: 'annotation' | 'job' | 'comment' | 'job of an older run';
     }
-  | { readonly kind: 'change'; readonly what: ExternalChange }
+  | { readonly kind: 'change'; readonly change: ExternalChange }
   /** Starts another run. If `as` is unset, it is a later job of the first workflow run. */
   | { readonly kind: 'run'; readonly image: 'same' | 'other'; readonly as?: 'older push' | 're-run' }
   | { readonly kind: 'sweep' };
@@ -52,7 +52,7 @@ export type CommandWord = 'pause' | 'resume' | 'promote' | 'abort';
 export interface ScheduledEvent {
   readonly moment: TriggerPhase;
   readonly afterMs: number;
-  readonly act: EventAction;
+  readonly action: EventAction;
 }
 
 /** The way in which the new version behaves towards its users. */
@@ -75,7 +75,7 @@ export interface ReleaseShape {
   readonly hasLoad?: true;
   readonly sticky?: true;
   /** The way in which the new version gets traffic before the first weight, if any. */
-  readonly ahead: 'preview' | 'match' | 'mirror' | null;
+  readonly earlyExposure: 'preview' | 'match' | 'mirror' | null;
   /** The method that also releases config, a worker and a migration. If unset, only the Deployment is released. */
   readonly whole?: 'apply' | 'helm' | 'helm with its route' | 'followers';
 }
@@ -95,7 +95,7 @@ export interface Schedule {
   readonly latency: NetworkLatency;
   /** The time that the router takes to confirm a route change. */
   readonly confirmsMs: number;
-  readonly happenings: readonly ScheduledEvent[];
+  readonly events: readonly ScheduledEvent[];
 }
 
 /** The confirmation delay of a router that is not under load. */
@@ -110,13 +110,13 @@ export const BASIC_RELEASE_SHAPE: ReleaseShape = {
   until: null,
   approval: false,
   onCancel: 'rollback',
-  ahead: null,
+  earlyExposure: null,
 };
 
 export const hasBadVersion = ({ app }: Schedule): boolean => app !== 'good';
 
 export const listScheduledActions = <Kind extends EventAction['kind']>(
-  { happenings }: Schedule,
+  { events }: Schedule,
   kind: Kind,
 ): readonly Extract<EventAction, { kind: Kind }>[] =>
-  happenings.flatMap(({ act }) => (act.kind === kind ? [act as Extract<EventAction, { kind: Kind }>] : []));
+  events.flatMap(({ action }) => (action.kind === kind ? [action as Extract<EventAction, { kind: Kind }>] : []));

@@ -70,7 +70,7 @@ const withIstioController = (route: Manifest): Manifest => ({
 
 const hasNoRoute = ({ route }: ReleaseShape): boolean => route === 'replicas' || route === 'selector';
 
-const buildObjectsForShape = ({ route, ahead, sticky }: ReleaseShape): readonly object[] => {
+const buildObjectsForShape = ({ route, earlyExposure, sticky }: ReleaseShape): readonly object[] => {
   const [deployment, service, httpRoute] = buildShopObjects({ image: SHOP_STABLE_IMAGE }) as unknown as readonly [
     Manifest,
     Manifest,
@@ -78,7 +78,7 @@ const buildObjectsForShape = ({ route, ahead, sticky }: ReleaseShape): readonly 
   ];
   if (route === 'replicas') return [withRoleLabel(deployment), service];
   if (route === 'selector') return [deployment, service];
-  const baseRoute = ahead === 'mirror' || sticky ? withIstioController(httpRoute) : httpRoute;
+  const baseRoute = earlyExposure === 'mirror' || sticky ? withIstioController(httpRoute) : httpRoute;
   return [deployment, service, ...withUnrelatedConfig(baseRoute, route === 'grpcroute' ? 'GRPCRoute' : 'HTTPRoute')];
 };
 
@@ -156,7 +156,9 @@ const buildStepInputs = ({ route, weights, intervalMs, approval }: ReleaseShape)
   return { weights: '', interval: '', steps: steps.join('\n') };
 };
 
-const EARLY_EXPOSURE_INPUTS: Readonly<Record<NonNullable<ReleaseShape['ahead']>, Readonly<Record<string, string>>>> = {
+const EARLY_EXPOSURE_INPUTS: Readonly<
+  Record<NonNullable<ReleaseShape['earlyExposure']>, Readonly<Record<string, string>>>
+> = {
   preview: { preview: `header ${CHOSEN_USER_HEADER}=yes` },
   match: { match: `header ${CHOSEN_USER_HEADER}=yes`, 'match-for': '2s' },
   mirror: { mirror: '50%', allow: 'repeated-requests' },
@@ -172,7 +174,7 @@ export const buildInputsForShape = (shape: ReleaseShape, metricsUrl: string): Re
     ? { scrape: ':9102/metrics' }
     : { prometheus: metricsUrl, 'prometheus-headers': `X-Store-Password: ${PROVIDER_PASSWORD}` }),
   ...buildStepInputs(shape),
-  ...(shape.ahead !== null && EARLY_EXPOSURE_INPUTS[shape.ahead]),
+  ...(shape.earlyExposure !== null && EARLY_EXPOSURE_INPUTS[shape.earlyExposure]),
   ...(shape.hasLoad && { load: '/api/orders' }),
   'promote-at': shape.promoteAt,
   until: shape.until === 'first weight' ? String(shape.weights[0]) : (shape.until ?? ''),

@@ -4,26 +4,26 @@ import { BASIC_RELEASE_SHAPE, FAST_CONFIRMATION_MS, type Schedule, type Schedule
 type ScheduleRunner = (schedule: Schedule) => Promise<ScheduleResult>;
 
 const listSimplerEvents = (event: ScheduledEvent): readonly ScheduledEvent[] => {
-  const { act } = event;
+  const { action } = event;
   return [
     ...(event.afterMs > 0 ? [{ ...event, afterMs: 0 }] : []),
     ...(event.afterMs > 500 ? [{ ...event, afterMs: Math.round(event.afterMs / 2) }] : []),
-    ...(act.kind === 'trouble' && act.forMs > 500
-      ? [{ ...event, act: { ...act, forMs: Math.round(act.forMs / 2) } }]
+    ...(action.kind === 'trouble' && action.forMs > 500
+      ? [{ ...event, action: { ...action, forMs: Math.round(action.forMs / 2) } }]
       : []),
-    ...(act.kind === 'command' && act.by !== 'annotation'
-      ? [{ ...event, act: { ...act, by: 'annotation' as const } }]
+    ...(action.kind === 'command' && action.by !== 'annotation'
+      ? [{ ...event, action: { ...action, by: 'annotation' as const } }]
       : []),
   ];
 };
 
 /** Lists the schedules that are one step simpler than this one, with the biggest simplifications first. */
 export const listSimplerSchedules = (schedule: Schedule): readonly Schedule[] => {
-  const { happenings, shape, latency } = schedule;
+  const { events, shape, latency } = schedule;
   const { whole, ...shapeWithoutWhole } = shape;
-  const withOneEventRemoved = happenings.map((_, index) => happenings.filter((__, other) => other !== index));
-  const withOneEventSimplified = happenings.flatMap((event, index) =>
-    listSimplerEvents(event).map((simpler) => happenings.map((other, at) => (at === index ? simpler : other))),
+  const withOneEventRemoved = events.map((_, index) => events.filter((__, other) => other !== index));
+  const withOneEventSimplified = events.flatMap((event, index) =>
+    listSimplerEvents(event).map((simpler) => events.map((other, at) => (at === index ? simpler : other))),
   );
   const withOneOptionReset = (Object.keys(BASIC_RELEASE_SHAPE) as (keyof typeof BASIC_RELEASE_SHAPE)[])
     // A selector switch is only valid with its own weights, so neither is reset alone.
@@ -31,13 +31,13 @@ export const listSimplerSchedules = (schedule: Schedule): readonly Schedule[] =>
     .filter((part) => JSON.stringify(shape[part]) !== JSON.stringify(BASIC_RELEASE_SHAPE[part]))
     .map((part) => ({ ...schedule, shape: { ...shape, [part]: BASIC_RELEASE_SHAPE[part] } }));
   return [
-    ...withOneEventRemoved.map((events) => ({ ...schedule, happenings: events })),
+    ...withOneEventRemoved.map((simpler) => ({ ...schedule, events: simpler })),
     ...(latency.spikes > 0 ? [{ ...schedule, latency: { ...latency, spikes: 0 } }] : []),
     ...(schedule.confirmsMs > FAST_CONFIRMATION_MS ? [{ ...schedule, confirmsMs: FAST_CONFIRMATION_MS }] : []),
     ...withOneOptionReset,
     ...(whole === undefined ? [] : [{ ...schedule, shape: shapeWithoutWhole }]),
     ...(latency.usualMs > 1 ? [{ ...schedule, latency: { ...latency, usualMs: 1 } }] : []),
-    ...withOneEventSimplified.map((events) => ({ ...schedule, happenings: events })),
+    ...withOneEventSimplified.map((simpler) => ({ ...schedule, events: simpler })),
   ];
 };
 
@@ -55,7 +55,7 @@ export const shrinkSchedule = async (
       if (remainingAttempts === 0) return shortest;
       remainingAttempts -= 1;
       const result = await runSchedule(simpler);
-      if (!result.broken.some((violation) => violation.says === invariantName)) continue;
+      if (!result.violations.some((violation) => violation.description === invariantName)) continue;
       shortest = result;
       isShorter = true;
       break;

@@ -100,32 +100,32 @@ export const getDeploymentCounts = (deployment: KubeObject | null): Partial<Depl
   deployment === null ? {} : viewStatus<DeploymentCounts>(deployment);
 
 export const listFiredEvents = <Kind extends EventAction['kind']>(
-  { happened }: ScheduleTrace,
+  { firedEvents }: ScheduleTrace,
   kind: Kind,
-): readonly (Omit<FiredEvent, 'act'> & { readonly act: Extract<EventAction, { kind: Kind }> })[] =>
-  happened.flatMap(({ at, act }) =>
-    act.kind === kind ? [{ at, act: act as Extract<EventAction, { kind: Kind }> }] : [],
+): readonly (Omit<FiredEvent, 'action'> & { readonly action: Extract<EventAction, { kind: Kind }> })[] =>
+  firedEvents.flatMap(({ at, action }) =>
+    action.kind === kind ? [{ at, action: action as Extract<EventAction, { kind: Kind }> }] : [],
   );
 
 export const schedulesAnyChange = (schedule: Schedule, ...changes: readonly ExternalChange[]): boolean =>
-  listScheduledActions(schedule, 'change').some(({ what }) => changes.includes(what));
+  listScheduledActions(schedule, 'change').some(({ change }) => changes.includes(change));
 
 /** True if the schedule has no API server faults and no latency spikes. */
 export const isClusterReachable = (schedule: Schedule): boolean =>
   schedule.latency.spikes === 0 && listScheduledActions(schedule, 'trouble').every(({ side }) => side !== 'api');
 
 /** True for a `resume` command to a release that waits for one. */
-const isExpectedResume = ({ shape }: Schedule, act: EventAction): boolean =>
-  act.kind === 'command' && act.word === 'resume' && (shape.approval || shape.until !== null);
+const isExpectedResume = ({ shape }: Schedule, action: EventAction): boolean =>
+  action.kind === 'command' && action.word === 'resume' && (shape.approval || shape.until !== null);
 
 /** Lists the schedule's events, except for `resume` commands that the release waits for. */
 export const listDisturbances = (schedule: Schedule): readonly EventAction[] =>
-  schedule.happenings.flatMap(({ act }) => (isExpectedResume(schedule, act) ? [] : [act]));
+  schedule.events.flatMap(({ action }) => (isExpectedResume(schedule, action) ? [] : [action]));
 
 /** True if the release needs no `resume` command, or the schedule sends one. */
-export const isEveryGateResumed = ({ shape, happenings }: Schedule): boolean =>
+export const isEveryGateResumed = ({ shape, events }: Schedule): boolean =>
   (!shape.approval && shape.until === null) ||
-  happenings.some(({ act, afterMs }) => act.kind === 'command' && act.word === 'resume' && afterMs >= 1_000);
+  events.some(({ action, afterMs }) => action.kind === 'command' && action.word === 'resume' && afterMs >= 1_000);
 
 export const getRunStatusOutput = ({ outputs }: RunRecord): string => outputs['status'] ?? '';
 

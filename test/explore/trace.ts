@@ -44,7 +44,7 @@ export interface ObjectSnapshot {
 
 export interface FiredEvent {
   readonly at: number;
-  readonly act: EventAction;
+  readonly action: EventAction;
 }
 
 /** Everything that was observable from outside while a schedule ran. */
@@ -53,21 +53,21 @@ export interface ScheduleTrace {
   /** The time at which the first run began. */
   readonly startedAt: number;
   /**
-   * The scheduled runs, starting with the first release. `rescues` are the recovery releases that were needed
+   * The scheduled runs, starting with the first release. `recoveryRuns` are the recovery releases that were needed
    * afterwards.
    */
   readonly runs: readonly RunRecord[];
-  readonly rescues: readonly RunRecord[];
-  readonly happened: readonly FiredEvent[];
+  readonly recoveryRuns: readonly RunRecord[];
+  readonly firedEvents: readonly FiredEvent[];
   /** The phases that the first release reached, each with the time at which it did. */
   readonly moments: ReadonlyMap<TriggerPhase, number>;
   readonly versions: readonly ObjectSnapshot[];
   readonly users: readonly TrafficRecord[];
   /** The write requests to the API server, including those that failed. */
   readonly writes: readonly AuditEntry[];
-  /** The leftovers of rollouts before the recovery releases. `remains` lists those after them. */
+  /** The leftovers of rollouts before the recovery releases. `leftovers` lists those after them. */
   readonly open: readonly string[];
-  readonly remains: readonly string[];
+  readonly leftovers: readonly string[];
   readonly comments: readonly Comment[];
   readonly reactions: readonly Reaction[];
   readonly statuses: readonly StoredCommitStatus[];

@@ -10,38 +10,46 @@ export type DeciderName = (typeof DECIDER_NAMES)[number];
 export interface NoiseModel {
   readonly name: string;
   /** True if the goals for good releases (G1 and G5) apply to this noise model. */
-  readonly isAsked: boolean;
-  readonly trouble: Partial<Omit<SimulationScenario, 'rate' | 'base'>>;
+  readonly hasGoal: boolean;
+  readonly overrides: Partial<Omit<SimulationScenario, 'rate' | 'base'>>;
 }
 
 export const INDEPENDENT_NOISE = 'independent';
 
 export const NOISE_MODELS: readonly NoiseModel[] = [
-  { name: INDEPENDENT_NOISE, isAsked: true, trouble: {} },
-  { name: 'clumps of 2', isAsked: true, trouble: { clump: 2 } },
-  { name: 'clumps of 3', isAsked: true, trouble: { clump: 3 } },
-  { name: 'clumps of 4', isAsked: true, trouble: { clump: 4 } },
-  { name: 'clumps of 5', isAsked: true, trouble: { clump: 5 } },
-  { name: 'incident of 8x', isAsked: true, trouble: { incident: true } },
-  { name: 'a third of samples lost', isAsked: false, trouble: { loss: 1 / 3 } },
-  { name: 'pods differ by 20 %', isAsked: false, trouble: { podSpread: 0.2 } },
-  { name: 'pods drift by 30 %', isAsked: false, trouble: { drift: 0.3 } },
+  { name: INDEPENDENT_NOISE, hasGoal: true, overrides: {} },
+  { name: 'clumps of 2', hasGoal: true, overrides: { burstSize: 2 } },
+  { name: 'clumps of 3', hasGoal: true, overrides: { burstSize: 3 } },
+  { name: 'clumps of 4', hasGoal: true, overrides: { burstSize: 4 } },
+  { name: 'clumps of 5', hasGoal: true, overrides: { burstSize: 5 } },
+  { name: 'incident of 8x', hasGoal: true, overrides: { incident: true } },
+  { name: 'a third of samples lost', hasGoal: false, overrides: { loss: 1 / 3 } },
+  { name: 'pods differ by 20 %', hasGoal: false, overrides: { podSpread: 0.2 } },
+  { name: 'pods drift by 30 %', hasGoal: false, overrides: { drift: 0.3 } },
   {
     name: 'all of these',
-    isAsked: false,
-    trouble: { clump: 3, incident: true, loss: 1 / 3, podSpread: 0.2, drift: 0.3 },
+    hasGoal: false,
+    overrides: { burstSize: 3, incident: true, loss: 1 / 3, podSpread: 0.2, drift: 0.3 },
   },
-  { name: 'no past', isAsked: true, trouble: { past: 0 } },
-  ...[2, 3, 4, 5].map((clump) => ({ name: `no past, clumps of ${clump}`, isAsked: true, trouble: { past: 0, clump } })),
-  { name: 'no past, incident of 8x', isAsked: true, trouble: { past: 0, incident: true } },
+  { name: 'no past', hasGoal: true, overrides: { historySeconds: 0 } },
+  ...[2, 3, 4, 5].map((burstSize) => ({
+    name: `no past, clumps of ${burstSize}`,
+    hasGoal: true,
+    overrides: { historySeconds: 0, burstSize },
+  })),
+  { name: 'no past, incident of 8x', hasGoal: true, overrides: { historySeconds: 0, incident: true } },
   {
     name: 'no past, 3 pods read each second, clumps of 3',
-    isAsked: true,
-    trouble: { past: 0, clump: 3, told: 3, look: 1 },
+    hasGoal: true,
+    overrides: { historySeconds: 0, burstSize: 3, podsWithSeries: 3, pollSeconds: 1 },
   },
-  { name: 'no past, 1 pod, clumps of 3', isAsked: true, trouble: { past: 0, clump: 3, told: 1 } },
-  { name: 'a minute of past, clumps of 3', isAsked: true, trouble: { past: 60, clump: 3 } },
-  { name: 'no past, pods differ by 20 %', isAsked: false, trouble: { past: 0, podSpread: 0.2 } },
+  {
+    name: 'no past, 1 pod, clumps of 3',
+    hasGoal: true,
+    overrides: { historySeconds: 0, burstSize: 3, podsWithSeries: 1 },
+  },
+  { name: 'a minute of past, clumps of 3', hasGoal: true, overrides: { historySeconds: 60, burstSize: 3 } },
+  { name: 'no past, pods differ by 20 %', hasGoal: false, overrides: { historySeconds: 0, podSpread: 0.2 } },
 ];
 
 /**
@@ -76,16 +84,16 @@ export interface SimulationCell {
 }
 
 export interface RunsPerCell {
-  /** The number of good releases per cell that has a goal. `unasked` is the number for cells without one. */
+  /** The number of good releases per cell that has a goal. `goodWithoutGoal` is the number for cells without one. */
   readonly good: number;
-  readonly unasked: number;
+  readonly goodWithoutGoal: number;
   /** The number of bad releases per cell. */
   readonly bad: number;
 }
 
-export const FULL_RUNS_PER_CELL: RunsPerCell = { good: 20_000, unasked: 4_000, bad: 4_000 };
+export const FULL_RUNS_PER_CELL: RunsPerCell = { good: 20_000, goodWithoutGoal: 4_000, bad: 4_000 };
 /** The run counts for CI. They take seconds, and are enough to reveal a regression. */
-export const SHORT_RUNS_PER_CELL: RunsPerCell = { good: 400, unasked: 50, bad: 50 };
+export const SHORT_RUNS_PER_CELL: RunsPerCell = { good: 400, goodWithoutGoal: 50, bad: 50 };
 
 const TRAFFIC_LEVELS: readonly Pick<SimulationScenario, 'rate' | 'base'>[] = SIMULATED_REQUEST_RATES.flatMap((rate) =>
   BASE_ERROR_RATES.map((base) => ({ rate, base })),
@@ -98,23 +106,23 @@ const TRAFFIC_LEVELS: readonly Pick<SimulationScenario, 'rate' | 'base'>[] = SIM
 const NOISES_WITH_RIVALS: readonly string[] = [INDEPENDENT_NOISE, 'incident of 8x'];
 
 export const listSimulationCells = (runs: RunsPerCell): readonly SimulationCell[] =>
-  NOISE_MODELS.flatMap(({ name, isAsked, trouble }) =>
+  NOISE_MODELS.flatMap(({ name, hasGoal, overrides }) =>
     TRAFFIC_LEVELS.flatMap((trafficLevel): readonly SimulationCell[] => {
-      const scenario: SimulationScenario = { ...NOISELESS_SCENARIO, ...trouble, ...trafficLevel };
+      const scenario: SimulationScenario = { ...NOISELESS_SCENARIO, ...overrides, ...trafficLevel };
       const faults =
         name === INDEPENDENT_NOISE
           ? SIMULATED_FAULTS
           : SIMULATED_FAULTS.filter(
-              (fault) => fault.times === 5 || (fault === HALF_FAILING_FAULT && 'past' in trouble),
+              (fault) => fault.times === 5 || (fault === HALF_FAILING_FAULT && 'historySeconds' in overrides),
             );
       // A release that is simulated pod by pod takes five times as long, so these cells get a fifth of the runs.
-      const runDivisor = 'past' in trouble ? 5 : 1;
+      const runDivisor = 'historySeconds' in overrides ? 5 : 1;
       const goodCell: SimulationCell = {
         noise: name,
         scenario,
         fault: NO_FAULT,
         deciders: NOISES_WITH_RIVALS.includes(name) ? DECIDER_NAMES : ['ours'],
-        runs: isAsked ? runs.good / runDivisor : runs.unasked,
+        runs: hasGoal ? runs.good / runDivisor : runs.goodWithoutGoal,
       };
       const deciders: readonly DeciderName[] = name === INDEPENDENT_NOISE ? DECIDER_NAMES : ['ours'];
       return [

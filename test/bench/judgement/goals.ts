@@ -90,7 +90,7 @@ export const evaluateBenchmarkGoals = (results: readonly CellResult[], isShort: 
     .map(([goal, limit, measurements]) => evaluateGoal(goal, limit, measurements, isShort));
 };
 
-const NOISES_WITH_GOALS = NOISE_MODELS.filter(({ isAsked }) => isAsked).map(({ name }) => name);
+const NOISES_WITH_GOALS = NOISE_MODELS.filter(({ hasGoal }) => hasGoal).map(({ name }) => name);
 
 const selectGoodResults = (results: readonly CellResult[], noise: string): readonly CellResult[] =>
   results.filter((result) => isGoodReleaseResult(result) && result.cell.noise === noise);

@@ -75,7 +75,14 @@ const simulateOneReleasePerDecider = (
   const createFreshWorld = (): TrafficSimulator => create(cell.scenario, stable, canaryErrorRate, random);
   const simulators: Readonly<Record<DeciderName, () => SimulatedReleaseResult>> = {
     ours: () =>
-      simulateActionRelease(createFreshWorld(), random, cell.scenario.loss, calibration, undefined, cell.scenario.look),
+      simulateActionRelease(
+        createFreshWorld(),
+        random,
+        cell.scenario.loss,
+        calibration,
+        undefined,
+        cell.scenario.pollSeconds,
+      ),
     'Flagger 1': () => simulateFlaggerRelease(createFreshWorld(), 1),
     'Flagger 5': () => simulateFlaggerRelease(createFreshWorld(), 5),
     'Argo 0': () => simulateArgoRelease(createFreshWorld(), 0),

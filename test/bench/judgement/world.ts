@@ -13,7 +13,7 @@ export interface SimulationScenario {
    * The burst size: this many failures occur together in one pod, as with user retries or a broken connection. 1 means
    * independent failures.
    */
-  readonly clump: number;
+  readonly burstSize: number;
   /** If true, both versions fail eight times as often for one minute, at a random time. */
   readonly incident: boolean;
   /** The lasting difference between pods, as the standard deviation of the logarithm of their error rates. */
@@ -25,11 +25,11 @@ export interface SimulationScenario {
   /** The share of each version's samples that is lost. The next sample includes the lost counts. */
   readonly loss: number;
   /** The seconds of stable's history that are available at the start. */
-  readonly past: number;
+  readonly historySeconds: number;
   /** The seconds between two polls. */
-  readonly look: number;
+  readonly pollSeconds: number;
   /** The number of stable pods that have their own time series. */
-  readonly told: number;
+  readonly podsWithSeries: number;
 }
 
 export const SIMULATED_STABLE_PODS = 10;
@@ -37,14 +37,14 @@ export const SIMULATED_POLL_SECONDS = 5;
 const HISTORY_SECONDS = 15 * 60;
 
 export const NOISELESS_SCENARIO: Omit<SimulationScenario, 'rate' | 'base'> = {
-  clump: 1,
+  burstSize: 1,
   incident: false,
   podSpread: 0,
   drift: 0,
   loss: 0,
-  past: HISTORY_SECONDS,
-  look: SIMULATED_POLL_SECONDS,
-  told: SIMULATED_STABLE_PODS,
+  historySeconds: HISTORY_SECONDS,
+  pollSeconds: SIMULATED_POLL_SECONDS,
+  podsWithSeries: SIMULATED_STABLE_PODS,
 };
 
 const PLAN_SECONDS = 5 * 60;
@@ -100,7 +100,7 @@ export const createTrafficSimulator = (
     now += seconds;
     const requests = scenario.rate * seconds;
     const drawVersionCounts = (trafficShare: number, ratio: number): RequestCounts =>
-      drawRequestCounts(requests * trafficShare, ratio * incidentMultiplier, scenario.clump, random);
+      drawRequestCounts(requests * trafficShare, ratio * incidentMultiplier, scenario.burstSize, random);
     return {
       canary: drawVersionCounts(weight, canaryBase * canaryErrorFactor(countSimulatedCanaryPods(weight), seconds)),
       stable: drawVersionCounts(1 - weight, scenario.base * stableErrorFactor(SIMULATED_STABLE_PODS, seconds)),
@@ -129,7 +129,7 @@ export const createPerPodTrafficSimulator = (
   canaryBase: number,
   random: SeededRandom,
 ): TrafficSimulator => {
-  const { rate, base, clump, told, drift } = scenario;
+  const { rate, base, burstSize, podsWithSeries, drift } = scenario;
   const incidentAt = random.uniform() * PLAN_SECONDS;
   const factors = [...stable, ...drawPodErrorFactors(SIMULATED_STABLE_PODS, scenario, random)];
   const names = factors.map((_, pod) => `pod-${pod}`);
@@ -151,18 +151,18 @@ export const createPerPodTrafficSimulator = (
           const { requests, failures } = drawRequestCounts(
             (rate * seconds * trafficShare) / count,
             ratio * incidentMultiplier * podFactor,
-            clump,
+            burstSize,
             random,
           );
           return { pod, at: now * 1000, requests, failures };
         });
       const canary = drawPodCounts(
         SIMULATED_STABLE_PODS,
-        Math.ceil((countSimulatedCanaryPods(weight) * told) / SIMULATED_STABLE_PODS),
+        Math.ceil((countSimulatedCanaryPods(weight) * podsWithSeries) / SIMULATED_STABLE_PODS),
         weight,
         canaryBase,
       );
-      const pods = { canary, stable: drawPodCounts(0, told, 1 - weight, base) };
+      const pods = { canary, stable: drawPodCounts(0, podsWithSeries, 1 - weight, base) };
       return {
         canary: canary.reduce(addSimulatedCounts, ZERO_COUNTS),
         stable: pods.stable.reduce(addSimulatedCounts, ZERO_COUNTS),
@@ -180,9 +180,9 @@ export const addSimulatedCounts = (a: RequestCounts, b: RequestCounts): RequestC
 });
 
 /** Requests arrive as a Poisson process and fail independently, so failures and successes are two Poisson streams. */
-const drawRequestCounts = (requests: number, ratio: number, clump: number, random: SeededRandom): RequestCounts => {
+const drawRequestCounts = (requests: number, ratio: number, burstSize: number, random: SeededRandom): RequestCounts => {
   const errorRate = Math.min(1, ratio);
-  const failures = clump * random.poisson((requests * errorRate) / clump);
+  const failures = burstSize * random.poisson((requests * errorRate) / burstSize);
   return { failures, requests: failures + random.poisson(requests * (1 - errorRate)) };
 };
 
@@ -237,7 +237,7 @@ export const drawStableHistory = (
   const requests: [number, number][][] = stable.map(() => [[0, 0]]);
   const failures: [number, number][][] = stable.map(() => [[0, 0]]);
   const sums = stable.map(() => ({ requests: 0, failures: 0 }));
-  for (let now = 0; now < scenario.past; now += SIMULATED_POLL_SECONDS) {
+  for (let now = 0; now < scenario.historySeconds; now += SIMULATED_POLL_SECONDS) {
     const incidentMultiplier = scenario.incident
       ? computeIncidentMultiplier(incidentAt, now, now + SIMULATED_POLL_SECONDS)
       : 1;
@@ -248,7 +248,7 @@ export const drawStableHistory = (
       const increment = drawRequestCounts(
         (scenario.rate / stable.length) * SIMULATED_POLL_SECONDS,
         ratio,
-        scenario.clump,
+        scenario.burstSize,
         random,
       );
       const sum = addSimulatedCounts(sums[pod] ?? ZERO_COUNTS, increment);

@@ -6,15 +6,15 @@ import type { VersionResponseStats } from './users.ts';
 /** A kind of version that the benchmark releases: one of two bad versions, or a good one. */
 export interface BenchReleaseKind {
   readonly key: 'fifty' | 'five' | 'good';
-  readonly what: string;
+  readonly description: string;
   /** The suffix of the image tag that makes the version fail. */
   readonly tag: string;
 }
 
 export const BENCH_RELEASE_KINDS: readonly BenchReleaseKind[] = [
-  { key: 'fifty', what: '50% more errors', tag: '-bad50' },
-  { key: 'five', what: '5% more errors', tag: '-bad5' },
-  { key: 'good', what: 'as good as stable', tag: '' },
+  { key: 'fifty', description: '50% more errors', tag: '-bad50' },
+  { key: 'five', description: '5% more errors', tag: '-bad5' },
+  { key: 'good', description: 'as good as stable', tag: '' },
 ];
 
 /** The result of one release by one contender. */
@@ -73,7 +73,7 @@ const buildResultRow = (kind: BenchReleaseKind, contenderResults: readonly Conte
   const lost = contenderResults.reduce((sum, result) => sum + result.lost, 0);
   const name = contenderResults[0]?.contender.name ?? '';
   return [
-    kind.what,
+    kind.description,
     name,
     formatVerdictCounts(contenderResults),
     formatMeanAndRange(harm, '', 1),

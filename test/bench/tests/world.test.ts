@@ -57,7 +57,7 @@ describe('the traffic simulator', () => {
   });
 
   test('the simulator groups failures into bursts without changing the error rate', () => {
-    const intervals = simulateFiveMinutes({ clump: 4 }, 0.01, 0.2, 'clumps');
+    const intervals = simulateFiveMinutes({ burstSize: 4 }, 0.01, 0.2, 'clumps');
 
     expect(intervals.every(({ stable, canary }) => stable.failures % 4 === 0 && canary.failures % 4 === 0)).toBe(true);
     expect(Math.abs(computeErrorRate(sumTraffic(intervals).stable) / 0.01 - 1)).toBeLessThan(0.1);

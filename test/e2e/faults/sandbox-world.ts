@@ -147,7 +147,7 @@ const createSandboxEnvironment = (sandbox: Sandbox): FaultEnvironment => {
       return state;
     },
     stable: async () => toStableStatus(cluster.get('apps/v1', 'Deployment', 'shop', 'checkout') as KubeObject | null),
-    remains: () => listLeftoversAfterGc(sandbox),
+    leftovers: () => listLeftoversAfterGc(sandbox),
   };
 };
 

@@ -105,7 +105,7 @@ const createStackEnvironment = (context: SuiteContext, testCase: E2eCase, weight
         ),
       };
     },
-    remains: () => listLeftovers(context, testCase),
+    leftovers: () => listLeftovers(context, testCase),
   };
 };
 

@@ -13,9 +13,9 @@ const formatSeconds = (ms: number): string => `${(ms / 1000).toFixed(0)} s`;
  * Formats a trial's outcome, lost requests and duration. If the release was not promoted, it adds the time until the
  * canary's weight was 0.
  */
-export const formatFaultTableCell = ({ ended, rescue, lost, safeAfterMs }: TrialResult): string => {
+export const formatFaultTableCell = ({ ended, recoveryRun, lost, safeAfterMs }: TrialResult): string => {
   const outcome = ended.status === 'promoted' ? 'promoted' : `${ended.status || 'killed'} (${ended.reasonCode})`;
-  const next = rescue === null ? '' : `, next run ${rescue.status}`;
+  const next = recoveryRun === null ? '' : `, next run ${recoveryRun.status}`;
   const safe = safeAfterMs === null ? '' : `, weight 0 after ${formatSeconds(safeAfterMs)}`;
   return `${outcome}${next}, ${lost} lost, ${formatSeconds(ended.endedAt - ended.startedAt)}${safe}`;
 };

@@ -26,11 +26,11 @@ export interface TrialResult {
   readonly isTooLong: boolean;
   readonly before: StableStatus;
   /** The outcome of the recovery run, which releases another version. Null if the first run needed no recovery. */
-  readonly rescue: FaultRunOutcome | null;
+  readonly recoveryRun: FaultRunOutcome | null;
   readonly injected: readonly InjectionRecord[];
   readonly after: StableStatus;
   readonly weight: number;
-  readonly remains: readonly string[];
+  readonly leftovers: readonly string[];
   readonly sent: number;
   readonly lost: number;
   readonly lostText: string;
@@ -152,11 +152,11 @@ export const runFaultTrial = async (world: FaultEnvironment, trial: FaultTrial):
       ended,
       isTooLong: isTooLong || recovery?.isTooLong === true,
       before,
-      rescue: recovery?.ended ?? null,
+      recoveryRun: recovery?.ended ?? null,
       injected: injector.injected,
       after: await world.stable(),
       weight,
-      remains: await world.remains(),
+      leftovers: await world.leftovers(),
       sent,
       lost,
       lostText: text,
@@ -170,14 +170,16 @@ export const runFaultTrial = async (world: FaultEnvironment, trial: FaultTrial):
 
 const SAFE_STATUSES: readonly string[] = ['promoted', 'rolled-back', 'aborted', 'rejected', 'halted'];
 
-const listOutcomeProblems = ({ trial, ended, rescue }: TrialResult): readonly string[] => {
-  const last = rescue ?? ended;
+const listOutcomeProblems = ({ trial, ended, recoveryRun }: TrialResult): readonly string[] => {
+  const last = recoveryRun ?? ended;
   return [
     // A cancelled run may be killed right after its cleanup, before it can write its status.
     ...(SAFE_STATUSES.includes(ended.status) || (ended.status === '' && trial.interruption !== null)
       ? []
       : [`the run ended as "${ended.status}"`]),
-    ...(rescue === null || rescue.status === 'promoted' ? [] : [`the next run ended as "${rescue.status}"`]),
+    ...(recoveryRun === null || recoveryRun.status === 'promoted'
+      ? []
+      : [`the next run ended as "${recoveryRun.status}"`]),
     ...(isBadTag(trial.tag) && ended.status === 'promoted' ? ['a bad version was promoted'] : []),
     ...(!isBadTag(trial.tag) && last.reasonCode === 'metric-failed' ? ['a good version failed canary analysis'] : []),
   ];
@@ -185,10 +187,10 @@ const listOutcomeProblems = ({ trial, ended, rescue }: TrialResult): readonly st
 
 const listClusterStateProblems = (
   world: FaultEnvironment,
-  { trial, ended, rescue, before, after, weight }: TrialResult,
+  { trial, ended, recoveryRun, before, after, weight }: TrialResult,
 ): readonly string[] => {
   let expected = before.image;
-  if (rescue !== null) expected = world.imageOf(getNextGoodTag(trial));
+  if (recoveryRun !== null) expected = world.imageOf(getNextGoodTag(trial));
   else if (ended.status === 'promoted') expected = world.imageOf(trial.tag);
   return [
     ...(weight === 0 ? [] : [`the canary still has weight ${weight * 100}%`]),
@@ -202,7 +204,7 @@ export const listTrialProblems = (world: FaultEnvironment, result: TrialResult):
   ...(result.isTooLong ? [`the run did not end within ${RUN_TIMEOUT_MS / 1000} s`] : []),
   ...listOutcomeProblems(result),
   ...listClusterStateProblems(world, result),
-  ...(result.remains.length === 0 ? [] : [`left behind: ${result.remains.join(', ')}`]),
+  ...(result.leftovers.length === 0 ? [] : [`left behind: ${result.leftovers.join(', ')}`]),
   ...(result.lost === 0 ? [] : [`lost ${result.lostText}`]),
   ...(result.sent > 0 ? [] : ['no user request was sent']),
 ];
@@ -217,12 +219,12 @@ const getLogTail = ({ log }: FaultRunOutcome): string =>
 
 /** Formats the outcome and log tail of each run, to help debug a failed trial. */
 export const formatTrialDiagnostics = (result: TrialResult): string => {
-  const { ended, rescue } = result;
+  const { ended, recoveryRun } = result;
   const formatOutcome = ({ status, reasonCode, reason }: FaultRunOutcome): string =>
     `${status || 'killed'} (${reasonCode}): ${reason}`;
   return [
     formatOutcome(ended),
     getLogTail(ended),
-    ...(rescue === null ? [] : [`--- the next run: ${formatOutcome(rescue)}`, getLogTail(rescue)]),
+    ...(recoveryRun === null ? [] : [`--- the next run: ${formatOutcome(recoveryRun)}`, getLogTail(recoveryRun)]),
   ].join('\n');
 };

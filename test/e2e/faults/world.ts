@@ -54,5 +54,5 @@ export interface FaultEnvironment {
   weight(): { readonly weight: number; readonly since: number };
   stable(): Promise<StableStatus>;
   /** Describes the objects that rollouts left behind, after waiting for garbage collection. */
-  remains(): Promise<readonly string[]>;
+  leftovers(): Promise<readonly string[]>;
 }

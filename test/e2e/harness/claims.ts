@@ -3,7 +3,7 @@ export type Measurement =
   | { readonly kind: 'requests'; readonly sent: number; readonly lost: number }
   /** The absolute difference between the observed traffic share and the requested weight, from 0 to 1. */
   | { readonly kind: 'share-error'; readonly value: number }
-  | { readonly kind: 'latency'; readonly what: string; readonly ms: number };
+  | { readonly kind: 'latency'; readonly description: string; readonly ms: number };
 
 /** Records a suite's assertions. Each one prints a line with the measured value, whether it passes or fails. */
 export interface SuiteAssertions {
@@ -27,10 +27,10 @@ export interface SuiteResult {
 
 export interface ResultRecorder {
   of(suite: string): SuiteAssertions;
-  took(suite: string, seconds: number): void;
+  recordDuration(suite: string, seconds: number): void;
   passed(): number;
   failed(): number;
-  accounts(): readonly SuiteResult[];
+  results(): readonly SuiteResult[];
 }
 
 interface SuiteTotals {
@@ -66,12 +66,12 @@ export const createResultRecorder = (print: (line: string) => void): ResultRecor
       print,
       figure: (figure) => void getSuiteTotals(suite).figures.push(figure),
     }),
-    took: (suite, seconds) => {
+    recordDuration: (suite, seconds) => {
       getSuiteTotals(suite).seconds = seconds;
       print(`      ${suite}: took ${seconds.toFixed(1)} s`);
     },
     passed: () => sum((totals) => totals.passed),
     failed: () => sum((totals) => totals.failed),
-    accounts: () => [...totalsBySuite].map(([suite, totals]) => ({ suite, ...totals })),
+    results: () => [...totalsBySuite].map(([suite, totals]) => ({ suite, ...totals })),
   };
 };

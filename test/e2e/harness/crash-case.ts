@@ -20,7 +20,7 @@ import type { WeightWatch } from './weight-watch.ts';
 /** The rollout of a killed run, still under user traffic and waiting to be recovered. */
 export interface CrashedRollout extends WatchedCase {
   readonly namespace: string;
-  readonly place: CrashSite;
+  readonly site: CrashSite;
   /** The killed run's inputs, but without the crash proxy. */
   readonly inputs: ActionInputs;
   /** The time of the kill, in epoch ms. */
@@ -29,16 +29,16 @@ export interface CrashedRollout extends WatchedCase {
 
 export interface RecoveryResult {
   /** The status and reason code that the recovery run reported. */
-  readonly said: string;
+  readonly outcome: string;
   /** The reason why the recovery counts as failed. Null if it succeeded. */
-  readonly trouble: string | null;
+  readonly problem: string | null;
 }
 
 /** A recovery method that is set up for one run, and that recovers the rollout after the run is killed. */
 export interface RecoverySession {
   /** The extra inputs that the run needs for this recovery method. */
   readonly inputs: ActionInputs;
-  rescue(context: SuiteContext, crashed: CrashedRollout): Promise<RecoveryResult>;
+  recover(context: SuiteContext, crashed: CrashedRollout): Promise<RecoveryResult>;
   end(): void;
 }
 
@@ -46,17 +46,17 @@ export interface RecoverySession {
 export interface RecoveryMethod {
   readonly name: string;
   /** True if a rollout that is killed before the point of no return must end on the old version. */
-  readonly returns: boolean;
+  readonly mustRollBack: boolean;
   /** True if this recovery method applies to a crash at that site. */
-  covers(place: CrashSite): boolean;
+  covers(site: CrashSite): boolean;
   /** Sets up the recovery method. It is called with the run's inputs before the run starts. */
-  attend(context: SuiteContext, scene: WatchedCase, inputs: ActionInputs): Promise<RecoverySession>;
+  prepare(context: SuiteContext, scene: WatchedCase, inputs: ActionInputs): Promise<RecoverySession>;
 }
 
 /** A row of the crash matrix: the result of one crash site with one recovery method. */
 export interface CrashResult {
-  readonly place: CrashSite;
-  readonly net: string;
+  readonly site: CrashSite;
+  readonly recovery: string;
   /** True if the run was killed at the intended site. */
   readonly isReached: boolean;
   /** The canary's weight in the route when the run was killed. */
@@ -65,17 +65,17 @@ export interface CrashResult {
   /** Stable's image at the end. */
   readonly stable: string;
   /** The objects, labels and annotations that were left behind. */
-  readonly left: readonly string[];
+  readonly leftovers: readonly string[];
   readonly sent: number;
   readonly lost: number;
   /** The number of requests that the bad version failed after the kill. */
-  readonly harmed: number;
+  readonly failedCanaryRequests: number;
   /** The time in ms from the kill until one good version had all traffic. NaN if that never happened. */
   readonly safeMs: number;
   /** The time in ms from the kill until the recovery finished. */
   readonly cleanMs: number;
-  readonly said: string;
-  readonly trouble: string | null;
+  readonly outcome: string;
+  readonly problem: string | null;
 }
 
 export const isLostRequest = ({ code, version }: UserResponse): boolean =>
@@ -114,53 +114,54 @@ const buildCrashResult = async (
   context: SuiteContext,
   crashed: CrashedRollout,
   method: RecoveryMethod,
-  rescue: RecoveryResult,
+  recoveryResult: RecoveryResult,
   cleanMs: number,
 ): Promise<CrashResult> => {
-  const { namespace, opened, weights, killedAt, place } = crashed;
+  const { namespace, opened, weights, killedAt, site } = crashed;
   const held = weights.held();
   const leftovers = await waitAndListLeftovers(context, crashed);
   const stable = await context.kube.get(`${apiPaths.deployments(namespace)}/${APP_NAME}`);
   await opened.traffic.end();
   const { answers } = opened.traffic;
   return {
-    place,
-    net: method.name,
+    site,
+    recovery: method.name,
     isReached: true,
     weightAtKill: held.findLast(({ from }) => from <= killedAt + WATCH_LAG_MS)?.weight ?? 0,
     finalWeight: weights.held().at(-1)?.weight ?? 0,
     stable: getStringAtPath(stable, 'spec', 'template', 'spec', 'containers', 0, 'image'),
-    left: leftovers,
+    leftovers,
     sent: answers.length,
     lost: answers.filter(isLostRequest).length,
-    harmed: answers.filter((response) => isBadVersionError(response) && response.sentAt >= killedAt).length,
-    safeMs: measureTimeToSafety(weights, killedAt, place.scenario === 'failing'),
+    failedCanaryRequests: answers.filter((response) => isBadVersionError(response) && response.sentAt >= killedAt)
+      .length,
+    safeMs: measureTimeToSafety(weights, killedAt, site.scenario === 'failing'),
     cleanMs,
-    ...rescue,
+    ...recoveryResult,
   };
 };
 
 const buildUnreachedResult = (site: CrashSite, method: RecoveryMethod, run: ActionRun): CrashResult => ({
-  place: site,
-  net: method.name,
+  site,
+  recovery: method.name,
   isReached: false,
   weightAtKill: Number.NaN,
   finalWeight: Number.NaN,
   stable: '',
-  left: [],
+  leftovers: [],
   sent: 0,
   lost: 0,
-  harmed: 0,
+  failedCanaryRequests: 0,
   safeMs: Number.NaN,
   cleanMs: Number.NaN,
-  said: `${run.outputs['status']}`,
-  trouble: `the crash point was not reached: ${formatLogTail(run)}`,
+  outcome: `${run.outputs['status']}`,
+  problem: `the crash point was not reached: ${formatLogTail(run)}`,
 });
 
 export interface CrashCaseOptions {
   readonly scenario: CrashScenario;
-  readonly place: CrashSite;
-  readonly net: RecoveryMethod;
+  readonly site: CrashSite;
+  readonly recovery: RecoveryMethod;
   readonly gate: Semaphore;
 }
 
@@ -171,21 +172,21 @@ export interface CrashCaseOptions {
 export const runCrashCase = async (
   context: SuiteContext,
   namespace: string,
-  { scenario, place, net, gate }: CrashCaseOptions,
+  { scenario, site, recovery, gate }: CrashCaseOptions,
 ): Promise<CrashResult> => {
   const releaseSlot = await gate.enter();
   return withWatchedCase(context, namespace, async (scene) => {
     const inputs = buildQuickReleaseInputs(scene.opened, scenario);
-    const session = await net.attend(context, scene, inputs);
+    const session = await recovery.prepare(context, scene, inputs);
     const scenarioWithInputs = { ...scenario, inputs: { ...scenario.inputs, ...session.inputs } };
-    const { run, proxy } = await runThroughCrashProxy(context, scene, scenarioWithInputs, place.crash).finally(
+    const { run, proxy } = await runThroughCrashProxy(context, scene, scenarioWithInputs, site.crash).finally(
       releaseSlot,
     );
     const crashEvent = proxy.struck();
-    if (crashEvent === undefined) return buildUnreachedResult(place, net, run);
-    const resolvedSite = resolveCrashSite(place, crashEvent.write);
-    const crashed: CrashedRollout = { ...scene, namespace, place: resolvedSite, inputs, killedAt: crashEvent.at };
-    const rescue = await session.rescue(context, crashed).finally(session.end);
-    return buildCrashResult(context, crashed, net, rescue, Date.now() - crashEvent.at);
+    if (crashEvent === undefined) return buildUnreachedResult(site, recovery, run);
+    const resolvedSite = resolveCrashSite(site, crashEvent.write);
+    const crashed: CrashedRollout = { ...scene, namespace, site: resolvedSite, inputs, killedAt: crashEvent.at };
+    const recoveryResult = await session.recover(context, crashed).finally(session.end);
+    return buildCrashResult(context, crashed, recovery, recoveryResult, Date.now() - crashEvent.at);
   }).finally(releaseSlot);
 };

@@ -6,7 +6,7 @@ export interface CrashSite {
   readonly name: string;
   readonly scenario: string;
   /** True if the saved stage is past the point of no return. Null if that is unknown, as during `promoting/commit`. */
-  readonly isPastReturn: boolean | null;
+  readonly isPastPointOfNoReturn: boolean | null;
   readonly crash: CrashPoint;
 }
 
@@ -51,7 +51,7 @@ const buildCrashSite = (scenario: string, write: ProxiedWrite, when: CrashPoint[
     : isSameWriteAs(write);
   const description = when === 'later' ? 'while waiting' : `${write.request} (${when})`;
   const name = `${scenario} · ${write.stage}: ${description}`;
-  return { name, scenario, isPastReturn: isPastPointOfNoReturn(write), crash: { isAt, when } };
+  return { name, scenario, isPastPointOfNoReturn: isPastPointOfNoReturn(write), crash: { isAt, when } };
 };
 
 /**
@@ -78,7 +78,7 @@ export const listCrashSites = (scenario: string, writes: readonly ProxiedWrite[]
 export const buildCrashSiteByIndex = (scenario: string, index: number, when: 'before' | 'after'): CrashSite => ({
   name: `${scenario} · write ${index + 1} (${when})`,
   scenario,
-  isPastReturn: null,
+  isPastPointOfNoReturn: null,
   crash: { isAt: (write) => write.index === index, when },
 });
 
@@ -86,12 +86,12 @@ export const buildCrashSiteByIndex = (scenario: string, index: number, when: 'be
 export const buildCrashSiteByStage = (scenario: string, stage: string): CrashSite => ({
   name: `${scenario} · ${stage}`,
   scenario,
-  isPastReturn: isPastPointOfNoReturn({ stage }),
+  isPastPointOfNoReturn: isPastPointOfNoReturn({ stage }),
   crash: { isAt: (write) => !isStateWrite(write) && write.stage.startsWith(stage), when: 'before' },
 });
 
-/** Fills in a crash site's name and `isPastReturn` from the write at which the run was actually killed. */
+/** Fills in a crash site's name and `isPastPointOfNoReturn` from the write at which the run was actually killed. */
 export const resolveCrashSite = (site: CrashSite, write: ProxiedWrite): CrashSite => {
-  const { name, isPastReturn } = buildCrashSite(site.scenario, write, site.crash.when);
-  return { ...site, name, isPastReturn };
+  const actual = buildCrashSite(site.scenario, write, site.crash.when);
+  return { ...site, name: actual.name, isPastPointOfNoReturn: actual.isPastPointOfNoReturn };
 };

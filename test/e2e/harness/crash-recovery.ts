@@ -20,24 +20,26 @@ const formatRunStatus = (run: ActionRun): string =>
 /** Turns a recovery run into a result, which is a failure unless the run ended with one of the expected statuses. */
 const toRecoveryResult = (run: ActionRun, expectedStatuses: readonly string[]): RecoveryResult => {
   const isExpected = expectedStatuses.includes(run.outputs['status'] ?? '');
-  return { said: formatRunStatus(run), trouble: isExpected ? null : formatLogTail(run) };
+  return { outcome: formatRunStatus(run), problem: isExpected ? null : formatLogTail(run) };
 };
 
 const runActionWithInputs = (context: SuiteContext, inputs: ActionInputs): Promise<ActionRun> =>
   startAction(inputs, context.github.url).done;
 
 /** Defines a recovery method that applies to every crash site, and needs no setup before the crash. */
-const defineRecoveryWithoutSetup = (rescue: RecoverySession['rescue']): Omit<RecoveryMethod, 'name' | 'returns'> => ({
+const defineRecoveryWithoutSetup = (
+  recover: RecoverySession['recover'],
+): Omit<RecoveryMethod, 'name' | 'mustRollBack'> => ({
   covers: () => true,
-  attend: async () => ({ inputs: {}, rescue, end: () => {} }),
+  prepare: async () => ({ inputs: {}, recover, end: () => {} }),
 });
 
 /** Recovers the rollout by running the same workflow again, as a re-run or the next commit would. */
 export const recoveryByNextRun: RecoveryMethod = {
   name: 'next run',
-  returns: false,
-  ...defineRecoveryWithoutSetup(async (context, { inputs, place }) => {
-    const expectedStatuses = place.scenario === 'failing' ? ['rolled-back'] : ['promoted', 'unchanged', 'rolled-back'];
+  mustRollBack: false,
+  ...defineRecoveryWithoutSetup(async (context, { inputs, site }) => {
+    const expectedStatuses = site.scenario === 'failing' ? ['rolled-back'] : ['promoted', 'unchanged', 'rolled-back'];
     return toRecoveryResult(await runActionWithInputs(context, inputs), expectedStatuses);
   }),
 };
@@ -45,7 +47,7 @@ export const recoveryByNextRun: RecoveryMethod = {
 /** Recovers the rollout by releasing another image. That run first finishes the killed run's rollout. */
 export const recoveryByNewImage: RecoveryMethod = {
   name: 'other image',
-  returns: false,
+  mustRollBack: false,
   ...defineRecoveryWithoutSetup(async (context, { inputs }) =>
     toRecoveryResult(await runActionWithInputs(context, { ...inputs, image: buildImageRef('checkout', '3.0') }), [
       'promoted',
@@ -63,7 +65,7 @@ const buildSweepInputs = ({ opened }: CrashedRollout): ActionInputs => ({
 /** Recovers the rollout with `command: sweep`, as a scheduled workflow would. */
 export const recoveryBySweep: RecoveryMethod = {
   name: 'sweep',
-  returns: true,
+  mustRollBack: true,
   ...defineRecoveryWithoutSetup(async (context, crashed) =>
     toRecoveryResult(await runActionWithInputs(context, buildSweepInputs(crashed)), ['accepted']),
   ),
@@ -98,22 +100,22 @@ const startPodWhenJobExists = (
 /** Recovers the rollout with the watchdog Job, which returns traffic to stable. A sweep then cleans up. */
 export const recoveryByWatchdog: RecoveryMethod = {
   name: 'watchdog',
-  returns: true,
+  mustRollBack: true,
   // At other crash sites, the watchdog has no traffic that it may return to stable.
-  covers: ({ name, isPastReturn }) =>
-    isPastReturn === false && /progressing\/(scale|shift to 70|bake)|promoting/.test(name),
-  attend: async (context, scene, inputs) => {
+  covers: ({ name, isPastPointOfNoReturn }) =>
+    isPastPointOfNoReturn === false && /progressing\/(scale|shift to 70|bake)|promoting/.test(name),
+  prepare: async (context, scene, inputs) => {
     await grantWatchdogPermissions(context, scene.opened.shop, inputs);
     const { pod, end } = startPodWhenJobExists(context, scene);
-    const rescue: RecoverySession['rescue'] = async (_context, crashed) => {
+    const recover: RecoverySession['recover'] = async (_context, crashed) => {
       const { weights, killedAt } = crashed;
       const isTrafficOnStable = (): boolean => weights.held().at(-1)?.weight === 0;
       while (!isTrafficOnStable() && Date.now() - killedAt < WATCHDOG_TIMEOUT_MS) await sleep(100);
       const wasTrafficRestored = isTrafficOnStable();
       const log = pod()?.log().split('\n').slice(-5).join(' ⏎ ') ?? "the watchdog's pod never ran";
       const sweepResult = toRecoveryResult(await runActionWithInputs(context, buildSweepInputs(crashed)), ['accepted']);
-      return wasTrafficRestored ? sweepResult : { ...sweepResult, trouble: `the watchdog did nothing: ${log}` };
+      return wasTrafficRestored ? sweepResult : { ...sweepResult, problem: `the watchdog did nothing: ${log}` };
     };
-    return { inputs: watchdogInputs, rescue, end };
+    return { inputs: watchdogInputs, recover, end };
   },
 };

@@ -92,7 +92,7 @@ interface FaultProxyState {
   readonly rules: FaultRule[];
   readonly log: FaultLogEntry[];
   /** The number of matching requests so far, for each rule with `nth`. */
-  readonly met: Map<FaultRule, number>;
+  readonly matchCounts: Map<FaultRule, number>;
   /** The time of the first match, for each rule with `forMs`. */
   readonly first: Map<FaultRule, number>;
 }
@@ -119,12 +119,12 @@ const hasRuleExpired = ({ first }: FaultProxyState, rule: FaultRule, at: number)
 };
 
 const findMatchingRule = (state: FaultProxyState, request: ProxiedRequest): FaultRule | null => {
-  const { rules, met } = state;
+  const { rules, matchCounts } = state;
   for (const rule of rules) {
     if (!matchesFaultRule(rule, request) || hasRuleExpired(state, rule, request.at)) continue;
     if (rule.nth === undefined) return rule;
-    const count = (met.get(rule) ?? 0) + 1;
-    met.set(rule, count);
+    const count = (matchCounts.get(rule) ?? 0) + 1;
+    matchCounts.set(rule, count);
     if (count === rule.nth) return rule;
   }
   return null;
@@ -261,7 +261,7 @@ export const startFaultProxy = async (options: FaultProxyOptions): Promise<Fault
   const agent = options.upstream.startsWith('https:')
     ? new https.Agent({ keepAlive: true })
     : new http.Agent({ keepAlive: true });
-  const state: FaultProxyState = { options, agent, rules: [], log: [], met: new Map(), first: new Map() };
+  const state: FaultProxyState = { options, agent, rules: [], log: [], matchCounts: new Map(), first: new Map() };
   const onRequest = (incoming: http.IncomingMessage, response: http.ServerResponse): void => {
     handleProxyRequest(state, incoming, response).catch(() => response.destroy()); // The upstream or the client has disconnected.
   };

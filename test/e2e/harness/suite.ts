@@ -8,7 +8,7 @@ export interface E2eSuite {
    * True if the suite must run alone, because it measures times or uses the whole machine. `full` means only with
    * `--full`.
    */
-  readonly alone: boolean | 'full';
+  readonly runsAlone: boolean | 'full';
   /** The number of releases that the suite runs at once, for scheduling it next to other suites. The default is 1. */
   readonly releases?: number;
   /** The components that `build.sh` must install for this suite, in addition to tier 1. */

@@ -6,10 +6,10 @@ type MeasurementOfKind<Kind extends Measurement['kind']> = Extract<Measurement, 
 const HEADER = ['suite', 'assertions', 'seconds', 'requests', 'lost', 'share error', 'medians'] as const;
 
 const formatMedianLatencies = (figures: readonly MeasurementOfKind<'latency'>[]): string => {
-  const names = [...new Set(figures.map(({ what }) => what))];
+  const names = [...new Set(figures.map(({ description }) => description))];
   return names
     .map((name) => {
-      const values = figures.filter(({ what }) => what === name).map(({ ms }) => ms);
+      const values = figures.filter(({ description }) => description === name).map(({ ms }) => ms);
       return `${name} ${Math.round(computeSampleMedian(values))} ms (${values.length})`;
     })
     .join(', ');

@@ -29,7 +29,7 @@ export interface RealNodeCase extends RealNodeSetup {
   /** True if the case runs with `--short`, and therefore in `.ci/run`. */
   readonly isShort?: boolean;
   /** True if the case must run alone. A JVM that shares the CPU fails its probes. */
-  readonly isAlone?: boolean;
+  readonly runsAlone?: boolean;
   readonly play: (scene: CaseNamespace) => Promise<void>;
 }
 
@@ -161,7 +161,7 @@ export const REAL_NODE_CASES: readonly RealNodeCase[] = [
     cpuLimit: '500m',
     replicas: 1,
     loads: [{ rps: 30 }],
-    isAlone: true,
+    runsAlone: true,
     play: runColdStartCase,
   },
   HELM_EXAMPLE_CASE,

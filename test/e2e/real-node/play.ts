@@ -83,8 +83,8 @@ const runCaseAndBuildRows = async (
     );
   }
   await saveLogsAndDeleteNamespace(folder, namespace);
-  recorder.took(testCase.name, (Date.now() - startedAt) / 1000);
-  const { passed = 0, failed = 0 } = recorder.accounts().find(({ suite }) => suite === testCase.name) ?? {};
+  recorder.recordDuration(testCase.name, (Date.now() - startedAt) / 1000);
+  const { passed = 0, failed = 0 } = recorder.results().find(({ suite }) => suite === testCase.name) ?? {};
   const verdict = failed === 0 ? `${passed} passed` : `${failed} FAILED`;
   const releaseRows = rows.length === 0 ? [['', 'not run', '', '', '', '']] : rows;
   return releaseRows.map((cells, index) => [
@@ -108,8 +108,8 @@ const runSelectedCases = async ([registry = '', folder = '', ...names]: readonly
     const releaseSlot = await semaphore.enter();
     return runCaseAndBuildRows(environment, recorder, testCase).finally(releaseSlot);
   };
-  const rows = await Promise.all(cases.filter(({ isAlone }) => isAlone !== true).map(runCaseWhenFree));
-  for (const testCase of cases.filter(({ isAlone }) => isAlone)) rows.push(await runCaseWhenFree(testCase));
+  const rows = await Promise.all(cases.filter(({ runsAlone }) => runsAlone !== true).map(runCaseWhenFree));
+  for (const testCase of cases.filter(({ runsAlone }) => runsAlone)) rows.push(await runCaseWhenFree(testCase));
   github.stop();
   await removePlatform(images);
   console.log(`\n${formatAlignedTable([HEADER, ...rows.flat()])}\n\nlogs: ${folder}`);

@@ -78,6 +78,6 @@ const runAfterIncidentSuite = async (context: SuiteContext): Promise<void> => {
 export const afterIncidentSuite: E2eSuite = {
   name: 'after-incident',
   title: "after an incident on stable, analysis of Traefik's metrics promotes a good release and rolls back a bad one",
-  alone: false,
+  runsAlone: false,
   run: runAfterIncidentSuite,
 };

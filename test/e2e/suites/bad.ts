@@ -12,11 +12,11 @@ const MAX_ROLLBACK_LATENCY_MS = 2000;
 
 interface RollbackMeasurement {
   /** The time from the verdict until the API server received the write that returns traffic to stable. */
-  readonly wayBackMs: number;
+  readonly rollbackWriteMs: number;
   /** The time from the verdict until the last request that reached the canary was sent. */
-  readonly lastAnswerMs: number;
+  readonly lastCanaryRequestMs: number;
   /** The number of requests that the canary failed. */
-  readonly harmed: number;
+  readonly failedCanaryRequests: number;
 }
 
 /** Reads a time from the report as epoch ms. The report may hold a date string or a number. */
@@ -65,14 +65,14 @@ const runBadRelease = async (context: SuiteContext, namespace: string): Promise<
   const stableFailures = listLostRequestsSince(testCase.traffic.answers, run.startedAt, '2.0-bad20');
   const hasOnlyCanaryFailed = stableFailures.length === 0 && report.notSent === 0;
   claims.claim('only the canary failed requests', hasOnlyCanaryFailed, { ...report.versions, ...report.errorCodes });
-  const harmed = report.versions['2.0-bad20']?.non2xx ?? 0;
+  const failedCanaryRequests = report.versions['2.0-bad20']?.non2xx ?? 0;
   const reportedFailures = getNumberAtPath(run.result, 'harm', 'canaryFailures');
   // The counts must match exactly. A pod counts each request once, when it responds, and Prometheus scrapes it several
   // times before it is deleted.
   claims.claim(
     "the report's count of failed canary requests equals the count that clients saw",
-    reportedFailures > 0 && reportedFailures === harmed,
-    `${reportedFailures} reported, ${harmed} seen by clients`,
+    reportedFailures > 0 && reportedFailures === failedCanaryRequests,
+    `${reportedFailures} reported, ${failedCanaryRequests} seen by clients`,
   );
   await expectClusterRestored(context, testCase, ['HTTPRoute/checkout', 'Deployment/checkout', 'Service/checkout']);
 
@@ -82,29 +82,36 @@ const runBadRelease = async (context: SuiteContext, namespace: string): Promise<
   const returnedAt = held.findLast(({ weight }) => weight > 0)?.to ?? 0;
   claims.note('time from weight 0 to the last canary request', `${Math.round(lastCanaryRequestAt - returnedAt)} ms`);
   const measurement = {
-    wayBackMs: Math.round(rollbackWriteAt - verdictAt),
-    lastAnswerMs: Math.round(lastCanaryRequestAt - verdictAt),
-    harmed,
+    rollbackWriteMs: Math.round(rollbackWriteAt - verdictAt),
+    lastCanaryRequestMs: Math.round(lastCanaryRequestAt - verdictAt),
+    failedCanaryRequests,
   };
   claims.figure({ kind: 'requests', sent: report.sent, lost: stableFailures.length + report.notSent });
-  claims.figure({ kind: 'latency', what: 'verdict to rollback write', ms: measurement.wayBackMs });
-  claims.figure({ kind: 'latency', what: 'verdict to last canary request', ms: measurement.lastAnswerMs });
+  claims.figure({ kind: 'latency', description: 'verdict to rollback write', ms: measurement.rollbackWriteMs });
+  claims.figure({
+    kind: 'latency',
+    description: 'verdict to last canary request',
+    ms: measurement.lastCanaryRequestMs,
+  });
   return measurement;
 };
 
 export const badSuite: E2eSuite = {
   name: 'bad',
   title: 'a release that fails one request in five is rolled back within seconds',
-  alone: 'full',
+  runsAlone: 'full',
   run: async (context) => {
     const measurements: RollbackMeasurement[] = [];
     for (let attempt = 1; attempt <= (context.full ? 20 : 1); attempt += 1)
       measurements.push(await runBadRelease(context, `bad-${attempt}`));
 
     const { claims, full } = context;
-    claims.note('failed canary requests in each release', measurements.map(({ harmed }) => harmed).join(', '));
-    const rollbackLatencies = measurements.map(({ wayBackMs }) => wayBackMs);
-    const trafficLatencies = measurements.map(({ lastAnswerMs }) => lastAnswerMs);
+    claims.note(
+      'failed canary requests in each release',
+      measurements.map(({ failedCanaryRequests }) => failedCanaryRequests).join(', '),
+    );
+    const rollbackLatencies = measurements.map(({ rollbackWriteMs }) => rollbackWriteMs);
+    const trafficLatencies = measurements.map(({ lastCanaryRequestMs }) => lastCanaryRequestMs);
     claims.note("time from the verdict to the rollback's route write", formatMedianAndRange(rollbackLatencies, 'ms'));
     claims.note('time from the verdict to the last canary request', formatMedianAndRange(trafficLatencies, 'ms'));
     if (!full) return; // The short form has a single sample, which is too few for a median.

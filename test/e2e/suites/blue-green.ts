@@ -42,6 +42,6 @@ const runBlueGreenSuite = async (context: SuiteContext): Promise<void> => {
 export const blueGreenSuite: E2eSuite = {
   name: 'blue-green',
   title: 'blue-green switches all traffic at once, and an abort returns it to the old version within a second',
-  alone: false,
+  runsAlone: false,
   run: runBlueGreenSuite,
 };

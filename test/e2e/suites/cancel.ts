@@ -135,7 +135,7 @@ const runLateCancelCase = async (context: SuiteContext): Promise<void> => {
 export const cancelSuite: E2eSuite = {
   name: 'cancel',
   title: 'no request is lost when a run is cancelled, killed, or cancelled during the promotion',
-  alone: false,
+  runsAlone: false,
   releases: 3,
   run: async (context) => {
     await Promise.all([

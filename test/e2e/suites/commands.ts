@@ -99,7 +99,7 @@ const runPauseResumePromoteCase = async (context: SuiteContext): Promise<void> =
     );
     const ms = (commandWatch.seen[index]?.at ?? Number.NaN) - sentAt;
     latencies.push(ms);
-    claims.figure({ kind: 'latency', what: 'command', ms });
+    claims.figure({ kind: 'latency', description: 'command', ms });
     await waitWhileActionRuns(context, action, 'the removal of the command annotation', async () => {
       const object = await context.kube.get(getStateConfigMapPath('steered'));
       return getValueAtPath(object, 'metadata', 'annotations', COMMAND_ANNOTATION_KEY) === undefined;
@@ -137,7 +137,7 @@ const measureAbortLatency = async (context: SuiteContext, namespace: string): Pr
   const lastCanaryRequestAt =
     opened.traffic.answers.findLast(({ version }) => version === NEW_VERSION)?.sentAt ?? Number.NaN;
   const ms = Math.round(lastCanaryRequestAt - sentAt);
-  context.claims.figure({ kind: 'latency', what: 'abort to last canary request', ms });
+  context.claims.figure({ kind: 'latency', description: 'abort to last canary request', ms });
   expectNoLostRequests(context, await opened.traffic.end());
   await expectClusterRestored(context, opened, APP_OBJECT_NAMES);
   return ms;
@@ -220,7 +220,7 @@ export const commandsSuite: E2eSuite = {
   name: 'commands',
   title:
     'pause, resume, promote and abort commands control a running rollout, and a paused rollout resumes in a later job',
-  alone: 'full',
+  runsAlone: 'full',
   run: async (context) => {
     if (!context.full) return runPauseResumePromoteCase(context);
     await Promise.all([

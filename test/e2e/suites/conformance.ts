@@ -34,7 +34,7 @@ const runConformanceTests = async (folder: string, connection: object): Promise<
 export const conformanceSuite: E2eSuite = {
   name: 'conformance',
   title: 'the real API server and Prometheus pass the same conformance tests as the sandbox',
-  alone: false,
+  runsAlone: false,
   run: async (context) => {
     const { claims, stack } = context;
     const route = buildAppHttpRoute(NAMESPACE, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);

@@ -54,8 +54,8 @@ const SCENARIOS: Readonly<Record<string, CrashScenario>> = {
 };
 
 interface PlannedCrash {
-  readonly place: CrashSite;
-  readonly net: RecoveryMethod;
+  readonly site: CrashSite;
+  readonly recovery: RecoveryMethod;
 }
 
 const pickRoundRobin = (recoveries: readonly RecoveryMethod[], turn: number): readonly RecoveryMethod[] =>
@@ -70,11 +70,11 @@ const planGoodReleaseCrashes = (
   places: readonly CrashSite[],
   recoveries: readonly RecoveryMethod[],
 ): readonly PlannedCrash[] =>
-  places.flatMap((place, index) => {
-    const applicable = recoveries.filter((recovery) => recovery.covers(place));
-    const selected = place.crash.when === 'before' ? pickRoundRobin(applicable, index) : applicable;
+  places.flatMap((site, index) => {
+    const applicable = recoveries.filter((recovery) => recovery.covers(site));
+    const selected = site.crash.when === 'before' ? pickRoundRobin(applicable, index) : applicable;
     const extraRecoveries = index % 5 === 0 ? [recoveryByNewImage] : [];
-    return [...selected, ...extraRecoveries].map((net) => ({ place, net }));
+    return [...selected, ...extraRecoveries].map((recovery) => ({ site, recovery }));
   });
 
 /**
@@ -90,9 +90,9 @@ const planRollbackCrashes = (
     .filter(
       ({ name, crash: { when } }) => name.includes('rolling-back/') && (when !== 'before' || /way-back/.test(name)),
     )
-    .flatMap((place, index) => {
-      const applicable = recoveries.filter((net) => net.covers(place));
-      return pickRoundRobin(applicable, index + offset).map((net) => ({ place, net }));
+    .flatMap((site, index) => {
+      const applicable = recoveries.filter((recovery) => recovery.covers(site));
+      return pickRoundRobin(applicable, index + offset).map((recovery) => ({ site, recovery }));
     });
 
 const discoverCrashPoints = async (
@@ -124,7 +124,7 @@ const planFullFormCrashes = async (
     ...planRollbackCrashes(failing, recoveries, 0),
     ...planRollbackCrashes(cancelled, recoveries, 1),
   ];
-  const places = new Set(entries.map(({ place }) => place.name)).size;
+  const places = new Set(entries.map(({ site }) => site.name)).size;
   context.claims.claim('there are at least 40 crash points', places >= 40, `${places} points, ${entries.length} cases`);
   return entries;
 };
@@ -158,27 +158,29 @@ const planShortFormCrashes = (
   return [
     ...recoveries
       .filter((recovery) => recovery === recoveryByWatchdog)
-      .map((recovery) => ({ place: watchdogPoint, net: recovery })), // The watchdog's case starts first, because it takes the longest.
-    ...places.flatMap((place, index) => pickRoundRobin(otherRecoveries, first + index).map((net) => ({ place, net }))),
+      .map((recovery) => ({ site: watchdogPoint, recovery })), // The watchdog's case starts first, because it takes the longest.
+    ...places.flatMap((site, index) =>
+      pickRoundRobin(otherRecoveries, first + index).map((recovery) => ({ site, recovery })),
+    ),
   ];
 };
 
 const NEW_STABLE_IMAGE = buildImageRef('checkout', GOOD_RELEASE_SCENARIO.version);
 
 /** Returns the image that stable must run in the end, or null if either version is acceptable. */
-const getExpectedStableImage = ({ place, said }: CrashResult, { returns }: RecoveryMethod): string | null => {
-  if (place.scenario !== 'good') return null;
-  if (!returns) return /^(promoted|unchanged)/.test(said) ? null : OLD_VERSION_IMAGE;
-  if (place.isPastReturn === null) return null;
-  return place.isPastReturn ? NEW_STABLE_IMAGE : OLD_VERSION_IMAGE;
+const getExpectedStableImage = ({ site, outcome }: CrashResult, { mustRollBack }: RecoveryMethod): string | null => {
+  if (site.scenario !== 'good') return null;
+  if (!mustRollBack) return /^(promoted|unchanged)/.test(outcome) ? null : OLD_VERSION_IMAGE;
+  if (site.isPastPointOfNoReturn === null) return null;
+  return site.isPastPointOfNoReturn ? NEW_STABLE_IMAGE : OLD_VERSION_IMAGE;
 };
 
 /** Lists the problems in a crash's result. The list is empty if the recovery was correct. */
 const listRecoveryProblems = (row: CrashResult, recovery: RecoveryMethod): readonly string[] => {
   const expectedImage = getExpectedStableImage(row, recovery);
   return [
-    row.trouble === null ? '' : row.trouble,
-    row.left.length === 0 ? '' : `leftover objects: ${row.left.join(', ')}`,
+    row.problem === null ? '' : row.problem,
+    row.leftovers.length === 0 ? '' : `leftover objects: ${row.leftovers.join(', ')}`,
     row.isReached && row.finalWeight !== 0 ? `the canary still has weight ${formatSharePercent(row.finalWeight)}` : '',
     expectedImage === null || row.stable === expectedImage || !row.isReached ? '' : `stable runs ${row.stable}`,
   ].filter((text) => text !== '');
@@ -208,16 +210,16 @@ const TABLE_HEADER = [
 ];
 
 const formatCrashRow = (row: CrashResult): readonly string[] => [
-  row.place.name,
-  row.net,
+  row.site.name,
+  row.recovery,
   formatPercentCell(row.weightAtKill),
   formatPercentCell(row.finalWeight),
-  `${row.left.length}`,
+  `${row.leftovers.length}`,
   `${row.lost} of ${row.sent}`,
-  `${row.harmed}`,
+  `${row.failedCanaryRequests}`,
   `${formatSecondsCell(row.safeMs)} s`,
   `${formatSecondsCell(row.cleanMs)} s`,
-  row.said,
+  row.outcome,
 ];
 
 interface FinishedCrash extends PlannedCrash {
@@ -235,14 +237,14 @@ const runPlannedCrashes = async (
   const runWorker = async (): Promise<void> => {
     for (let next = waiting.shift(); next; next = waiting.shift()) {
       const { entry, turn, namespace } = next;
-      const scenario = SCENARIOS[entry.place.scenario] ?? GOOD_RELEASE_SCENARIO;
+      const scenario = SCENARIOS[entry.site.scenario] ?? GOOD_RELEASE_SCENARIO;
       const row = await runCrashCase(context, namespace, { ...entry, scenario, gate });
       cases.push({ ...entry, turn, row });
-      const problems = listRecoveryProblems(row, entry.net);
+      const problems = listRecoveryProblems(row, entry.recovery);
       if (cases.length % 10 === 0) context.claims.note('progress', `${cases.length} of ${entries.length} cases`);
       if (problems.length > 0 || row.lost > 0)
         context.claims.note(
-          `${namespace}, ${row.place.name}, ${row.net}`,
+          `${namespace}, ${row.site.name}, ${row.recovery}`,
           `lost ${row.lost} | ${problems.join(' | ')}`,
         );
     }
@@ -253,8 +255,8 @@ const runPlannedCrashes = async (
 
 const expectAllCrashesRecovered = ({ claims }: SuiteContext, cases: readonly FinishedCrash[]): void => {
   const rows = cases.map(({ row }) => row);
-  const isStuck = ({ row, net }: FinishedCrash): boolean => listRecoveryProblems(row, net).length > 0;
-  const stuck = cases.filter(isStuck).map(({ row }) => `${row.place.name}, ${row.net}`);
+  const isStuck = ({ row, recovery }: FinishedCrash): boolean => listRecoveryProblems(row, recovery).length > 0;
+  const stuck = cases.filter(isStuck).map(({ row }) => `${row.site.name}, ${row.recovery}`);
   claims.claim(
     'every killed rollout is recovered, and leaves no objects behind',
     stuck.length === 0,
@@ -268,8 +270,8 @@ const expectAllCrashesRecovered = ({ claims }: SuiteContext, cases: readonly Fin
     lost === 0,
     `${lost} of ${sent}`,
   );
-  for (const recovery of new Set(rows.map((row) => row.net))) {
-    const recoveryRows = rows.filter((row) => row.net === recovery && row.isReached);
+  for (const recovery of new Set(rows.map((row) => row.recovery))) {
+    const recoveryRows = rows.filter((row) => row.recovery === recovery && row.isReached);
     const splitDurations = recoveryRows.filter(({ safeMs }) => safeMs > 0).map(({ safeMs }) => safeMs);
     claims.note(
       `${recovery}: time from the kill until one version has all traffic, if it was split`,
@@ -286,7 +288,7 @@ export const crashSuite: E2eSuite = {
   name: 'crash',
   title:
     'after the runner is killed at any write, a sweep, the next run or the watchdog recovers without losing requests',
-  alone: 'full',
+  runsAlone: 'full',
   releases: 4,
   run: async (context) => {
     const recoveries = [recoveryBySweep, recoveryByNextRun, recoveryByWatchdog];

@@ -142,7 +142,7 @@ export const endpointsSuite: E2eSuite = {
   title:
     'analysis with a web endpoint or the External Metrics API promotes a good release, and rolls back 5% and 50% errors',
   // The suite runs alone, because an APIService affects the whole cluster.
-  alone: true,
+  runsAlone: true,
   run: async (context) => {
     const { certificate, folders, kubeconfig } = context.stack;
     const key = fs.readFileSync(join(folders.run, 'certs/apiserver.key'));

@@ -59,7 +59,7 @@ const expectKubeconfigHasRoles = async ({ stack, claims }: SuiteContext, { name,
 export const examplesSuite: E2eSuite = {
   name: 'examples',
   title: 'a real API server accepts the manifests and RBAC of examples/, and kubeconfig.sh logs in',
-  alone: false,
+  runsAlone: false,
   components: ['meshes'],
   run: async (context) => {
     const { kubectl } = context.stack;

@@ -48,7 +48,7 @@ const printFailureDiagnostics = (faultCase: FaultCase, result: TrialResult): voi
 export const faultsSuite: E2eSuite = {
   name: 'faults',
   title: 'no request is lost when the API server or the metrics provider fails in any phase of a rollout',
-  alone: 'full',
+  runsAlone: 'full',
   releases: 4,
   run: async (context) => {
     const { claims, full, seed } = context;

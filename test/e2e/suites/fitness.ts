@@ -89,7 +89,7 @@ const expectFailuresFollowSeed = async (context: SuiteContext): Promise<void> =>
 export const fitnessSuite: E2eSuite = {
   name: 'fitness',
   title: 'the test stack itself detects lost requests, and its failures are reproducible from the seed',
-  alone: false,
+  runsAlone: false,
   releases: 2,
   run: async (context) => {
     await Promise.all([expectStackDetectsLostRequests(context), expectFailuresFollowSeed(context)]);

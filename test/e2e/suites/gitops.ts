@@ -64,7 +64,7 @@ const runRouteRevertedCase = async (context: SuiteContext, stage: RevertStage): 
 export const gitopsSuite: E2eSuite = {
   name: 'gitops',
   title: 'when a GitOps tool reverts the route, the action rolls back and names the tool',
-  alone: false,
+  runsAlone: false,
   run: async (context) => {
     await Promise.all([
       runRouteRevertedCase(context, 'bake'),

@@ -126,7 +126,7 @@ export const goodSuite: E2eSuite = {
   name: 'good',
   title:
     'a good release under load loses no requests, needs only the Role that `plan` prints, and leaves no objects behind',
-  alone: false,
+  runsAlone: false,
   releases: 2,
   run: async (context) => {
     for (let attempt = 1; attempt <= (context.full ? 5 : 1); attempt += 1)

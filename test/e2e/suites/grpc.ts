@@ -31,7 +31,7 @@ const runBadGrpcRelease = async (context: SuiteContext, opened: E2eCase, inputs:
 export const grpcSuite: E2eSuite = {
   name: 'grpc',
   title: 'a GRPCRoute is released over HTTP/2, and a bad version is rolled back',
-  alone: false,
+  runsAlone: false,
   run: async (context) => {
     const rule = { matches: [{ method: { service: 'shop.Checkout' } }], backendRefs: [{ name: 'payments', port: 80 }] };
     const route = buildAppGrpcRoute(NAMESPACE, 'payments', [rule]);

@@ -92,7 +92,7 @@ export const harmSuite: E2eSuite = {
   name: 'harm',
   title:
     'a real Helm release with its route in the chart loses no requests, and `load` counts truncated responses as errors',
-  alone: false,
+  runsAlone: false,
   releases: 3,
   needsHelm: true,
   run: async (context) => {

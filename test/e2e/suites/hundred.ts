@@ -162,7 +162,7 @@ export const hundredSuite: E2eSuite = {
   name: 'hundred',
   title:
     '100 concurrent rollouts against one API server stay within the request budget, and renew their Leases on time',
-  alone: true,
+  runsAlone: true,
   isOnlyByName: true,
   run: runHundredSuite,
 };

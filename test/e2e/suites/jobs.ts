@@ -117,7 +117,7 @@ export const jobsSuite: E2eSuite = {
   name: 'jobs',
   title:
     'a Job in `checks` gates the rollout and is then deleted; after a kill, a sweep needs no Job permissions to delete it',
-  alone: false,
+  runsAlone: false,
   releases: 3,
   run: async (context) => {
     const cases = Object.entries({

@@ -45,7 +45,7 @@ const METRICS = `
 
 interface AnalysisCase {
   readonly name: string;
-  readonly what: string;
+  readonly description: string;
   readonly version: string;
   readonly incident: boolean;
   /** The expected status, or null if chance may decide it. */
@@ -56,7 +56,7 @@ interface AnalysisCase {
 const ANALYSIS_CASES: readonly AnalysisCase[] = [
   {
     name: 'worst',
-    what: 'fails an extra 50% of requests',
+    description: 'fails an extra 50% of requests',
     version: '2.0-bad50',
     incident: false,
     verdict: 'rolled-back',
@@ -64,7 +64,7 @@ const ANALYSIS_CASES: readonly AnalysisCase[] = [
   },
   {
     name: 'bad',
-    what: 'fails an extra 5% of requests',
+    description: 'fails an extra 5% of requests',
     version: '2.0-bad5',
     incident: false,
     verdict: 'rolled-back',
@@ -72,16 +72,23 @@ const ANALYSIS_CASES: readonly AnalysisCase[] = [
   },
   {
     name: 'worse',
-    what: 'fails an extra 1% of requests',
+    description: 'fails an extra 1% of requests',
     version: '2.0-bad1',
     incident: false,
     verdict: null,
     short: false,
   },
-  { name: 'good', what: 'as good as stable', version: '2.0', incident: false, verdict: 'promoted', short: false },
+  {
+    name: 'good',
+    description: 'as good as stable',
+    version: '2.0',
+    incident: false,
+    verdict: 'promoted',
+    short: false,
+  },
   {
     name: 'incident',
-    what: 'as good as stable; both error rates rise 8x for 30 s',
+    description: 'as good as stable; both error rates rise 8x for 30 s',
     version: '2.0',
     incident: true,
     verdict: 'promoted',
@@ -93,7 +100,7 @@ interface AnalysisOutcome {
   readonly release: AnalysisCase;
   readonly status: string;
   /** Requests that failed on the canary, counted at the client. */
-  readonly harmed: number;
+  readonly failedCanaryRequests: number;
   /** The time from the first request that the canary answered to the last. */
   readonly exposedMs: number;
 }
@@ -144,11 +151,11 @@ const runReleaseWithOptionalIncident = async (
 const measureCanaryHarm = (
   answers: readonly UserResponse[],
   version: string,
-): Pick<AnalysisOutcome, 'harmed' | 'exposedMs'> => {
+): Pick<AnalysisOutcome, 'failedCanaryRequests' | 'exposedMs'> => {
   const canaryResponses = answers.filter((answer) => answer.version === version);
   const sentAt = canaryResponses.map((answer) => answer.sentAt);
   const exposedMs = canaryResponses.length === 0 ? 0 : Math.round(Math.max(...sentAt) - Math.min(...sentAt));
-  return { harmed: canaryResponses.filter(({ code }) => code >= 500).length, exposedMs };
+  return { failedCanaryRequests: canaryResponses.filter(({ code }) => code >= 500).length, exposedMs };
 };
 
 /** The app's own failures are 500s. A request with any other code but 200 was lost before it reached the app. */
@@ -182,10 +189,10 @@ const runAnalysisCase = async (
   claims.claim("no request fails except with the app's own 500s", lost.length + notSent === 0, lost.slice(0, 3));
   const harm = measureCanaryHarm(answers, release.version);
   if (status === 'rolled-back') {
-    claims.figure({ kind: 'latency', what: 'first to last canary request', ms: harm.exposedMs });
+    claims.figure({ kind: 'latency', description: 'first to last canary request', ms: harm.exposedMs });
     claims.note(
-      `${release.what} (${attempt})`,
-      `${harm.harmed} failed requests in ${harm.exposedMs} ms: ${run.outputs['reason']}`,
+      `${release.description} (${attempt})`,
+      `${harm.failedCanaryRequests} failed requests in ${harm.exposedMs} ms: ${run.outputs['reason']}`,
     );
   }
   return { release, status, ...harm };
@@ -210,10 +217,10 @@ const formatAnalysisRow = (release: AnalysisCase, outcomes: readonly AnalysisOut
   const releaseOutcomes = outcomes.filter((outcome) => outcome.release === release);
   const rollbacks = releaseOutcomes.filter(({ status }) => status === 'rolled-back');
   return [
-    release.what,
+    release.description,
     formatValueCounts(releaseOutcomes.map(({ status }) => status)),
     formatMedianAndRange(
-      rollbacks.map(({ harmed }) => harmed),
+      rollbacks.map(({ failedCanaryRequests }) => failedCanaryRequests),
       '',
     ),
     formatMedianAndRange(
@@ -245,7 +252,7 @@ const runAnalysisCases = (
 export const judgementSuite: E2eSuite = {
   name: 'judgement',
   title: 'canary analysis rolls back bad releases early, and promotes good ones even during an incident',
-  alone: 'full',
+  runsAlone: 'full',
   releases: 4,
   run: async (context) => {
     const releases = ANALYSIS_CASES.filter(({ short }) => context.full || short);

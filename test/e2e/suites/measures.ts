@@ -119,7 +119,7 @@ const measureStartupTime = async (context: SuiteContext, inputs: ActionInputs, t
   for (let attempt = 0; attempt < times; attempt += 1) {
     const { firstLineMs } = await runActionOnStack(context, inputs);
     starts.push(firstLineMs);
-    claims.figure({ kind: 'latency', what: 'first log line', ms: firstLineMs });
+    claims.figure({ kind: 'latency', description: 'first log line', ms: firstLineMs });
   }
   const label = 'time to the first log line (limit for the median: 2 s)';
   if (full) claims.claim(label, computeSampleMedian(starts) <= 2000, formatMedianAndRange(starts, 'ms'));
@@ -150,7 +150,7 @@ const PLAIN_QUERY_METRICS = [
 /** One way to configure the release's metrics, and how long the release may then take beyond its steps. */
 interface MetricsVariant {
   readonly name: string;
-  readonly what: string;
+  readonly description: string;
   readonly metrics: readonly object[];
   /**
    * The number of unavoidable scrapes, if Prometheus scrapes every 15 s. Each weight must be confirmed, a rate needs
@@ -162,18 +162,24 @@ interface MetricsVariant {
 }
 
 const METRICS_VARIANTS: readonly MetricsVariant[] = [
-  { name: 'counted', what: 'counters', metrics: COUNTER_METRICS, scrapes: 0, seconds: 10 },
-  { name: 'query', what: '`query`, scraped every second', metrics: WINDOWED_QUERY_METRICS, scrapes: 0, seconds: 15 },
+  { name: 'counted', description: 'counters', metrics: COUNTER_METRICS, scrapes: 0, seconds: 10 },
+  {
+    name: 'query',
+    description: '`query`, scraped every second',
+    metrics: WINDOWED_QUERY_METRICS,
+    scrapes: 0,
+    seconds: 15,
+  },
   {
     name: 'slow-window',
-    what: '`query` with {{window}}, scraped every 15 s',
+    description: '`query` with {{window}}, scraped every 15 s',
     metrics: WINDOWED_QUERY_METRICS,
     scrapes: 8,
     seconds: 15,
   },
   {
     name: 'slow-plain',
-    what: '`query` without {{window}}, scraped every 15 s',
+    description: '`query` without {{window}}, scraped every 15 s',
     metrics: PLAIN_QUERY_METRICS,
     scrapes: 5,
     seconds: 15,
@@ -217,13 +223,13 @@ const measureVariantOverhead = async (
   const { before, within, after, beyond } = computeReleaseOverhead(plan, held, run);
   const scrapesMs = variant.scrapes * SLOW_SCRAPE_SECONDS * 1000;
   const limitText = `${variant.scrapes === 0 ? '' : `${variant.scrapes} scrapes and `}${variant.seconds} s`;
-  const label = `${variant.what}: time beyond ${plan.weights.length} steps of ${plan.stepSeconds} s (target: ${limitText}; the limit allows ${variant.seconds} s more)`;
+  const label = `${variant.description}: time beyond ${plan.weights.length} steps of ${plan.stepSeconds} s (target: ${limitText}; the limit allows ${variant.seconds} s more)`;
   if (full) claims.claim(label, beyond <= scrapesMs + 2 * variant.seconds * 1000, formatAsSeconds(beyond));
   else claims.note(label, `${formatAsSeconds(beyond)}, while other suites run`);
   expectNoLostRequests(context, await opened.traffic.end());
   await expectClusterRestored(context, opened, ['HTTPRoute/checkout']);
   return [
-    variant.what,
+    variant.description,
     ...[before, within, after, beyond].map(formatAsSeconds),
     formatAsSeconds(scrapesMs + variant.seconds * 1000),
   ];
@@ -266,7 +272,7 @@ const measureAllVariants = async (context: SuiteContext, plan: MeasurementPlan):
 export const measuresSuite: E2eSuite = {
   name: 'measures',
   title: 'measures startup time, API request rate, time beyond the step intervals, and bundle size',
-  alone: 'full',
+  runsAlone: 'full',
   releases: 2,
   run: async (context) => {
     const folder = dirname(BUNDLE);

@@ -20,7 +20,7 @@ const runMirrorCase = async (context: SuiteContext, routerCase: RouterCase, plan
   const sender = plane.sender(getShopHost(namespace));
   await waitUntilAppResponds(sender);
   for (const version of [BAD_VERSION, GOOD_VERSION]) {
-    const opened = { one: routerCase, shop, before: await snapshotRouterCase(context, routerCase, shop) };
+    const opened = { routerCase, shop, before: await snapshotRouterCase(context, routerCase, shop) };
     const traffic = startUserTraffic({ sender, rps: context.full ? 200 : 50, seed: `${context.seed} ${version}` });
     const run = await runActionOnStack(context, {
       ...buildRouterCaseInputs(routerCase, shop, version),
@@ -56,7 +56,7 @@ const runMirrorCase = async (context: SuiteContext, routerCase: RouterCase, plan
 export const mirrorSuite: E2eSuite = {
   name: 'mirror',
   title: 'traffic mirroring detects a bad version before any user gets a response from it',
-  alone: false,
+  runsAlone: false,
   components: ['meshes', 'routers'],
   run: async (context) => {
     const defaultNames = context.full ? MIRRORING_CASE_NAMES : MIRRORING_CASE_NAMES.slice(0, 1);

@@ -54,6 +54,6 @@ const runLongNamesRelease = async (context: SuiteContext): Promise<void> => {
 export const namesSuite: E2eSuite = {
   name: 'names',
   title: 'releases with names near the length limits, selectors without a common key, and a route rule with timeouts',
-  alone: false,
+  runsAlone: false,
   run: runLongNamesRelease,
 };

@@ -48,7 +48,7 @@ const runUnreadyRelease = async (
 export const notReadySuite: E2eSuite = {
   name: 'not-ready',
   title: 'a canary that crashes or never becomes ready gets no traffic',
-  alone: false,
+  runsAlone: false,
   releases: 2,
   run: async (context) => {
     await Promise.all([

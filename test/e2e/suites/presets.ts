@@ -110,7 +110,7 @@ const runAutoPresetRollback = async (context: SuiteContext, namespace: string): 
 export const presetsSuite: E2eSuite = {
   name: 'presets',
   title: 'the Traefik preset, selected by name or by `auto`, promotes a good release and rolls back a bad one',
-  alone: false,
+  runsAlone: false,
   releases: 3,
   run: async (context) => {
     for (let attempt = 1; attempt <= (context.full ? 5 : 1); attempt += 1) {

@@ -47,7 +47,7 @@ const openPreviewScene = async (
   return {
     context,
     plane,
-    opened: { one: routerCase, shop, before: await snapshotRouterCase(context, routerCase, shop) },
+    opened: { routerCase, shop, before: await snapshotRouterCase(context, routerCase, shop) },
   };
 };
 
@@ -130,7 +130,7 @@ interface RequestTotals {
 
 const runSweepAndExpectRecovery = async (
   { context, opened }: PreviewScene,
-  { isPastReturn }: CrashSite,
+  { isPastPointOfNoReturn }: CrashSite,
 ): Promise<void> => {
   const { namespace, kubeconfig } = opened.shop;
   expectRunStatus(
@@ -145,7 +145,7 @@ const runSweepAndExpectRecovery = async (
   const isPromoted = image.endsWith(`:${PREVIEW_VERSION}`);
   context.claims.claim(
     'the sweep promotes only if the kill came after the point of no return',
-    isPastReturn !== !isPromoted,
+    isPastPointOfNoReturn !== !isPromoted,
     image,
   );
   await expectRouterObjectsRestored(context, opened, isPromoted);
@@ -176,7 +176,7 @@ const killReleaseAndSweep = async (
     const [users, testers] = await Promise.all([traffic.users.end(), traffic.testers.end()]);
     expectNoLostRequests(context, users);
     expectNoLostRequests(context, testers, 'no request from testers is lost');
-    await deleteCostlyObjects(context, opened.shop.namespace, opened.one.watched);
+    await deleteCostlyObjects(context, opened.shop.namespace, opened.routerCase.watched);
     return { sent: users.sent + testers.sent, lost: countLostRequests(users) + countLostRequests(testers) };
   } finally {
     freeSlot();
@@ -210,7 +210,7 @@ const runRouterCrashes = async (
 export const previewCrashSuite: E2eSuite = {
   name: 'preview-crash',
   title: 'after a release with a preview is killed in any stage, a sweep restores the route',
-  alone: true,
+  runsAlone: true,
   components: ['meshes', 'routers'],
   run: async (context) => {
     const selectedRoutes = context.only.filter((name) => !name.includes('/'));

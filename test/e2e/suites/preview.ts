@@ -31,20 +31,20 @@ const PREVIEW_CASE_NAMES = [
 
 interface PreviewSelector {
   readonly input: 'preview' | 'match';
-  readonly who: string;
+  readonly condition: string;
   readonly headers: RequestHeaders;
 }
 
 export const HEADER_PREVIEW_SELECTOR: PreviewSelector = {
   input: 'preview',
-  who: 'header x-canary=always',
+  condition: 'header x-canary=always',
   headers: { 'x-canary': 'always' },
 };
 
 const PREVIEW_SELECTORS: readonly PreviewSelector[] = [
   HEADER_PREVIEW_SELECTOR,
-  { input: 'preview', who: 'cookie canary=always', headers: { cookie: 'theme=dark; canary=always; lang=en' } },
-  { input: 'match', who: 'header x-plan=beta', headers: { 'x-plan': 'beta' } },
+  { input: 'preview', condition: 'cookie canary=always', headers: { cookie: 'theme=dark; canary=always; lang=en' } },
+  { input: 'match', condition: 'header x-plan=beta', headers: { 'x-plan': 'beta' } },
 ];
 
 export const PREVIEW_VERSION = '2.0';
@@ -131,13 +131,13 @@ export const buildPreviewInputs = (
   plane: RouterDataPlane,
   selector: PreviewSelector,
 ): ActionInputs => ({
-  ...buildRouterCaseInputs(opened.one, opened.shop, PREVIEW_VERSION),
+  ...buildRouterCaseInputs(opened.routerCase, opened.shop, PREVIEW_VERSION),
   ...(plane.metrics === undefined ? {} : { metrics: plane.metrics }),
-  [selector.input]: selector.who,
+  [selector.input]: selector.condition,
   weights: '0, 50',
   interval: '5s',
   drain: '2s',
-  ...(opened.one.name === 'nginx' && selector.input === 'preview' ? { allow: 'counted-preview' } : {}),
+  ...(opened.routerCase.name === 'nginx' && selector.input === 'preview' ? { allow: 'counted-preview' } : {}),
 });
 
 const runPreviewPromotion = async (
@@ -205,14 +205,14 @@ const runPreviewCase = async (context: SuiteContext, routerCase: RouterCase, pla
       ...context.claims,
       claim: (label: string, holds: boolean, measured: unknown) =>
         context.claims.claim(
-          `${routerCase.name}, ${selector.input} by ${selector.who.split(' ')[0]}: ${label}`,
+          `${routerCase.name}, ${selector.input} by ${selector.condition.split(' ')[0]}: ${label}`,
           holds,
           measured,
         ),
     };
     const caseContext = { ...context, claims };
     const shop = await deployRouterCase(caseContext, routerCase, namespace);
-    const opened = { one: routerCase, shop, before: await snapshotRouterCase(caseContext, routerCase, shop) };
+    const opened = { routerCase, shop, before: await snapshotRouterCase(caseContext, routerCase, shop) };
     // The kill and its sweep come first, because a promotion changes the Deployment that they are compared with.
     if (context.full || index === 0) await runKilledPreview(caseContext, opened, plane, selector);
     await runPreviewPromotion(caseContext, opened, plane, selector);
@@ -223,7 +223,7 @@ const runPreviewCase = async (context: SuiteContext, routerCase: RouterCase, pla
 export const previewSuite: E2eSuite = {
   name: 'preview',
   title: 'header and cookie routing shows the new version to testers before users, on each data plane of the stack',
-  alone: 'full',
+  runsAlone: 'full',
   releases: 4,
   components: ['meshes', 'routers'],
   run: async (context) => {

@@ -9,13 +9,13 @@ const NAMESPACE = 'metrics';
 const POD_MATCHERS = 'namespace="{{namespace}}", pod=~"{{pods}}"';
 
 interface PrometheusCase {
-  readonly what: string;
+  readonly description: string;
   readonly metrics: string;
   readonly prometheus?: string;
   readonly status: 'planned' | 'rejected';
   readonly reasonCode: string;
   /** Patterns that the report or the log must match. */
-  readonly words: readonly RegExp[];
+  readonly expectedPatterns: readonly RegExp[];
   /** True if the short form runs the case too. The conformance suite covers the others' distinctions. */
   readonly isShort?: boolean;
 }
@@ -32,97 +32,97 @@ const VALID_METRICS = buildCounterMetricInput(
 /** The patterns match a real Prometheus's messages, which differ between versions mainly in word order. */
 const PROMETHEUS_CASES: readonly PrometheusCase[] = [
   {
-    what: 'counters whose failures have no series yet',
+    description: 'counters whose failures have no series yet',
     metrics: VALID_METRICS,
     status: 'planned',
     reasonCode: 'planned',
-    words: [],
+    expectedPatterns: [],
   },
   {
-    what: 'an in-cluster Prometheus, queried through the API server',
+    description: 'an in-cluster Prometheus, queried through the API server',
     isShort: true,
     metrics: VALID_METRICS,
     prometheus: 'service://monitoring/prometheus:9090',
     status: 'planned',
     reasonCode: 'planned',
-    words: [],
+    expectedPatterns: [],
   },
   {
-    what: 'a query that returns one value',
+    description: 'a query that returns one value',
     metrics: buildQueryMetricInput(`sum(rate(http_requests_total{${POD_MATCHERS}}[{{window}}]))`),
     status: 'planned',
     reasonCode: 'planned',
-    words: [],
+    expectedPatterns: [],
   },
   {
-    what: 'a query that returns a scalar',
+    description: 'a query that returns a scalar',
     metrics: buildQueryMetricInput('scalar(vector(1))'),
     status: 'planned',
     reasonCode: 'planned',
-    words: [],
+    expectedPatterns: [],
   },
   {
-    what: 'an unknown metric name',
+    description: 'an unknown metric name',
     metrics: buildCounterMetricInput(
       `http_request_total{${POD_MATCHERS}}`,
       `http_request_total{${POD_MATCHERS}, code=~"5.."}`,
     ),
     status: 'rejected',
     reasonCode: 'metric-not-found',
-    words: [/"http_request_total" does not exist/],
+    expectedPatterns: [/"http_request_total" does not exist/],
   },
   {
-    what: 'a label that the metric does not have',
+    description: 'a label that the metric does not have',
     isShort: true,
     metrics: buildQueryMetricInput(`sum(http_requests_total{${POD_MATCHERS}, region="eu"})`),
     status: 'rejected',
     reasonCode: 'metric-not-found',
-    words: [/Unknown labels: region/, /Example series/],
+    expectedPatterns: [/Unknown labels: region/, /Example series/],
   },
   {
-    what: 'a syntax error',
+    description: 'a syntax error',
     metrics: buildQueryMetricInput(`sum(http_requests_total{${POD_MATCHERS}}`),
     status: 'rejected',
     reasonCode: 'invalid-config',
-    words: [/PromQL/, /\b1:\d+\b/],
+    expectedPatterns: [/PromQL/, /\b1:\d+\b/],
   },
   {
-    what: 'an invalid regex, which only Prometheus detects',
+    description: 'an invalid regex, which only Prometheus detects',
     isShort: true,
     metrics: buildQueryMetricInput(`sum(http_requests_total{${POD_MATCHERS}, code=~"5(.."})`),
     status: 'rejected',
     reasonCode: 'metric-invalid',
-    words: [/parse error/, /1:\d+|missing closing \)/],
+    expectedPatterns: [/parse error/, /1:\d+|missing closing \)/],
   },
   {
-    what: 'a query that returns one series per pod',
+    description: 'a query that returns one series per pod',
     metrics: buildQueryMetricInput(`http_requests_total{${POD_MATCHERS}}`),
     status: 'rejected',
     reasonCode: 'metric-invalid',
-    words: [/returns \d+ series/, /sum\(/, /\bpod\b/],
+    expectedPatterns: [/returns \d+ series/, /sum\(/, /\bpod\b/],
   },
   {
-    what: 'a query that returns NaN',
+    description: 'a query that returns NaN',
     metrics: buildQueryMetricInput(`0 * sum(http_requests_total{${POD_MATCHERS}}) / 0`),
     status: 'planned',
     reasonCode: 'planned',
-    words: [/NaN/, /no data/],
+    expectedPatterns: [/NaN/, /no data/],
   },
   {
-    what: 'a closed port',
+    description: 'a closed port',
     metrics: VALID_METRICS,
     prometheus: 'http://127.0.0.1:9',
     status: 'rejected',
     reasonCode: 'metrics-unreachable',
-    words: [/Could not query/, /127\.0\.0\.1:9/, /refused/i],
+    expectedPatterns: [/Could not query/, /127\.0\.0\.1:9/, /refused/i],
   },
   {
-    what: 'a URL that is not a Prometheus server',
+    description: 'a URL that is not a Prometheus server',
     metrics: VALID_METRICS,
     prometheus: 'http://127.0.0.1:8000',
     status: 'rejected',
     reasonCode: 'metrics-unreachable',
-    words: [/404/],
+    expectedPatterns: [/404/],
   },
 ];
 
@@ -131,22 +131,22 @@ const runPrometheusCase = async (
   inputs: ActionInputs,
   prometheusCase: PrometheusCase,
 ): Promise<void> => {
-  const { metrics, prometheus, status, reasonCode, words, what } = prometheusCase;
+  const { metrics, prometheus, status, reasonCode, expectedPatterns, description } = prometheusCase;
   const run = await runActionOnStack(context, { ...inputs, metrics, ...(prometheus && { prometheus }) });
   expectRunStatus(context, run, status, reasonCode, status === 'planned' ? 0 : 1);
   const output = `${formatLogTail(run)}\n${run.summary}`;
-  const missing = words.filter((pattern) => !pattern.test(output)).map(String);
+  const missing = expectedPatterns.filter((pattern) => !pattern.test(output)).map(String);
   context.claims.claim(
-    `${what}: the report or log has the expected explanation`,
+    `${description}: the report or log has the expected explanation`,
     missing.length === 0,
-    missing.length === 0 ? run.outputs['reason'] : { missing, told: output },
+    missing.length === 0 ? run.outputs['reason'] : { missing, output },
   );
 };
 
 export const prometheusSuite: E2eSuite = {
   name: 'prometheus',
   title: 'pre-flight explains each error that a real Prometheus returns for a bad query, before any write',
-  alone: false,
+  runsAlone: false,
   run: async (context) => {
     const route = buildAppHttpRoute(NAMESPACE, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
     const app = buildAppDeployment({ namespace: NAMESPACE, name: 'checkout', version: '1.0' });

@@ -76,13 +76,13 @@ const runConcurrentStartsCase = async (context: SuiteContext): Promise<void> => 
 interface WakeCondition {
   readonly name: string;
   /** Tests the state that the second run saved last. The state is null once that run has ended. */
-  readonly isTime: (state: unknown) => boolean;
+  readonly isDue: (state: unknown) => boolean;
 }
 
 const WAKE_CONDITIONS: readonly WakeCondition[] = [
-  { name: 'under-way', isTime: (state) => getStringAtPath(state, 'phase') === 'progressing' },
-  { name: 'committed', isTime: (state) => typeof getValueAtPath(state, 'committedAt') === 'number' },
-  { name: 'over', isTime: (state) => state === null },
+  { name: 'under-way', isDue: (state) => getStringAtPath(state, 'phase') === 'progressing' },
+  { name: 'committed', isDue: (state) => typeof getValueAtPath(state, 'committedAt') === 'number' },
+  { name: 'over', isDue: (state) => state === null },
 ];
 
 const readSavedState = async ({ kube }: SuiteContext, namespace: string): Promise<unknown> => {
@@ -138,7 +138,7 @@ interface SuspendedRun {
   /** The Lease's holder when the run was suspended. */
   readonly holder: string;
   /** The route's fencing token when the run was suspended. */
-  readonly mark: string;
+  readonly fencingToken: string;
   wake(): Promise<ProxiedRun>;
 }
 
@@ -166,7 +166,7 @@ const startSuspendedRun = async (context: SuiteContext, scene: WatchedCase): Pro
   return {
     stoppedAt,
     holder: await readLeaseHolder(context, namespace),
-    mark: await readFencingToken(context, namespace),
+    fencingToken: await readFencingToken(context, namespace),
     wake,
   };
 };
@@ -184,8 +184,8 @@ const runLockTakeoverCase = (context: SuiteContext, wake: WakeCondition, onSuspe
     // would then see it and continue from there.
     const isTimeToWake = async (): Promise<boolean> =>
       (await readLeaseHolder(context, namespace)) !== first.holder &&
-      (await readFencingToken(context, namespace)) !== first.mark &&
-      wake.isTime(await readSavedState(context, namespace));
+      (await readFencingToken(context, namespace)) !== first.fencingToken &&
+      wake.isDue(await readSavedState(context, namespace));
     await kube.until(`the wake condition "${wake.name}"`, isTimeToWake, WAKE_TIMEOUT_MS);
     claims.note(
       `${wake.name}: time for which the first run was suspended`,
@@ -209,7 +209,7 @@ const runLockTakeoverCase = (context: SuiteContext, wake: WakeCondition, onSuspe
 export const raceSuite: E2eSuite = {
   name: 'race',
   title: 'only one of 20 concurrent runs gets the lock, and a suspended run that lost the lock cannot write afterwards',
-  alone: 'full',
+  runsAlone: 'full',
   releases: 2,
   run: async (context) => {
     const seededIndex = Number(context.seed.replace(/\D/g, '') || 0) % WAKE_CONDITIONS.length;

@@ -163,7 +163,7 @@ const setUpNotifyingJobs = async (context: SuiteContext) => {
       ...extraEnv,
     }).done;
   return {
-    told: mockReceivers,
+    mockReceivers,
     opened,
     job: runJob,
     stop: () => Promise.all([mockReceivers.stop(), github.stop(), deleteCostlyObjects(context, 'shop')]),
@@ -173,7 +173,7 @@ const setUpNotifyingJobs = async (context: SuiteContext) => {
 /** Runs a good release over two jobs with OTLP as Protobuf, then a bad release with OTLP as gzipped JSON. */
 const runNotificationsCase = async (context: SuiteContext): Promise<void> => {
   await startCollectorAndJaeger(context);
-  const { told: mockReceivers, opened, job, stop } = await setUpNotifyingJobs(context);
+  const { mockReceivers, opened, job, stop } = await setUpNotifyingJobs(context);
   const firstRun = await job({ image: buildImageRef(APP_NAME, '1.4.2'), until: '10' }, GOOD_WORKFLOW);
   await sleep(20_000); // A real runner takes time to start the next job, and a shorter pause would not count as a gap.
   const goodRun = await job({ command: 'resume' }, GOOD_WORKFLOW);
@@ -249,7 +249,7 @@ export const receiversSuite: E2eSuite = {
   name: 'receivers',
   title:
     'chat, Grafana and a real OpenTelemetry Collector get notifications, and their failures do not affect the rollout',
-  alone: false,
+  runsAlone: false,
   releases: 2,
   components: ['collector', 'jaeger'],
   run: async (context) => {

@@ -119,6 +119,6 @@ const runReplicasRelease = async (context: SuiteContext): Promise<void> => {
 export const replicasSuite: E2eSuite = {
   name: 'replicas',
   title: "without a router, the pod counts set the canary's weight",
-  alone: false,
+  runsAlone: false,
   run: runReplicasRelease,
 };

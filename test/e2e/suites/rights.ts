@@ -171,7 +171,7 @@ const reportUnusedPermissions = (context: SuiteContext, permissions: readonly Rb
 export const rightsSuite: E2eSuite = {
   name: 'rights',
   title: 'the Role that `plan` prints is enough, and pre-flight checks each required permission before any write',
-  alone: false,
+  runsAlone: false,
   run: async (context) => {
     const route = buildAppHttpRoute(NAMESPACE, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
     const app = buildAppDeployment({ namespace: NAMESPACE, name: 'checkout', version: '1.0' });

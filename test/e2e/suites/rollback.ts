@@ -96,7 +96,7 @@ export const rollbackSuite: E2eSuite = {
   name: 'rollback',
   title:
     '`command: rollback` releases the previous pod template in steps, and is rejected if there is no earlier revision',
-  alone: false,
+  runsAlone: false,
   run: async (context) => {
     await Promise.all([runReleaseThenRollback(context), ...(context.full ? [runRollbackWithoutHistory(context)] : [])]);
   },

@@ -104,7 +104,7 @@ const runMultiRuleRouteRelease = async (context: SuiteContext): Promise<void> =>
 export const routesSuite: E2eSuite = {
   name: 'routes',
   title: "an HTTPRoute with several rules, filters, timeouts and another app's backend is restored after the release",
-  alone: false,
+  runsAlone: false,
   releases: 2,
   run: runMultiRuleRouteRelease,
 };

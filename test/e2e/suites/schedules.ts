@@ -67,7 +67,7 @@ const runFaultSchedule = async (
 export const schedulesSuite: E2eSuite = {
   name: 'schedules',
   title: 'under random faults, cancels and kills, every rollout ends on a healthy version and leaves no objects behind',
-  alone: 'full',
+  runsAlone: 'full',
   releases: 3,
   run: async (context) => {
     for (const target of SCHEDULE_TARGETS) {

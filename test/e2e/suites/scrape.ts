@@ -133,7 +133,7 @@ interface ScrapeMeasurement {
   readonly storedMs: number;
   /** The ms from the first request that reached the canary to the last. */
   readonly exposureMs: number;
-  readonly harmed: number;
+  readonly failedCanaryRequests: number;
 }
 
 const expectReportedHarmWithinActual = (context: SuiteContext, run: ActionRun, harmed: number): void => {
@@ -161,8 +161,8 @@ const runProxiedScrapeCase = async (context: SuiteContext, namespace: string): P
     stableFailures.length === 0 && report.notSent === 0,
     report.errorCodes,
   );
-  const harmed = report.versions['2.0-bad20']?.non2xx ?? 0;
-  expectReportedHarmWithinActual(context, run, harmed);
+  const failedCanaryRequests = report.versions['2.0-bad20']?.non2xx ?? 0;
+  expectReportedHarmWithinActual(context, run, failedCanaryRequests);
   await expectClusterRestored(context, opened, ['HTTPRoute/checkout', 'Deployment/checkout', 'Service/checkout']);
 
   const reads = listProxiedPodReads(context, opened.shop.user).filter(({ status }) => status === 200);
@@ -186,7 +186,7 @@ const runProxiedScrapeCase = async (context: SuiteContext, namespace: string): P
     firstReadMs,
     seenMs: Math.round((nextRead?.at ?? Number.NaN) - firstRequestAt),
     storedMs: Math.round((await queryFirstCanarySampleTime(namespace)) - firstRequestAt),
-    harmed,
+    failedCanaryRequests,
     exposureMs: Math.round(lastRequestAt - firstRequestAt),
   };
 };
@@ -244,7 +244,7 @@ const runAllProxiedScrapeCases = async (context: SuiteContext): Promise<readonly
 export const scrapeSuite: E2eSuite = {
   name: 'scrape',
   title: "canary analysis scrapes the app's or the router's pods directly, with or without a metrics provider",
-  alone: 'full',
+  runsAlone: 'full',
   run: async (context) => {
     // The measured cases run afterwards, with no other case next to them.
     if (context.full)
@@ -259,7 +259,7 @@ export const scrapeSuite: E2eSuite = {
     note("time from the first canary request to the action's next scrape", ({ seenMs }) => seenMs);
     note("time from the first canary request to the canary's first sample in Prometheus", ({ storedMs }) => storedMs);
     note('time from the first to the last canary request', ({ exposureMs }) => exposureMs);
-    note('failed canary requests', ({ harmed }) => harmed, 'requests');
+    note('failed canary requests', ({ failedCanaryRequests }) => failedCanaryRequests, 'requests');
     const medianDelayMs = computeSampleMedian(measurements.map(({ seenMs }) => seenMs));
     if (context.full)
       context.claims.claim(

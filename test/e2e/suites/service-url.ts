@@ -16,7 +16,7 @@ const NAMESPACE = 'service-url';
 export const serviceUrlSuite: E2eSuite = {
   name: 'service-url',
   title: "the action queries an in-cluster Prometheus through the API server's service proxy",
-  alone: false,
+  runsAlone: false,
   run: async (context) => {
     const route = buildAppHttpRoute(NAMESPACE, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
     const app = buildAppDeployment({ namespace: NAMESPACE, name: 'checkout', version: '1.0' });

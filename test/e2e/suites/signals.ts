@@ -65,7 +65,7 @@ const SIGNAL_SENDERS: Readonly<Record<string, SignalSender>> = {
 
 interface CancelLatency {
   /** The time from the signal until the API server received the write that returns traffic to stable. */
-  readonly wayBackMs: number;
+  readonly rollbackWriteMs: number;
   /** The time from the signal until the last request that reached the canary was sent. */
   readonly trafficMs: number;
 }
@@ -106,16 +106,17 @@ const runCancelDuringStep = async (
     opened.traffic.answers.findLast(({ version }) => version === NEW_VERSION)?.sentAt ?? Number.NaN;
   const rollbackWriteAt = findRouteWriteTime(context, opened.shop.user, signalledAt);
   return {
-    wayBackMs: Math.round(rollbackWriteAt - signalledAt),
+    rollbackWriteMs: Math.round(rollbackWriteAt - signalledAt),
     trafficMs: Math.round(lastCanaryRequestAt - signalledAt),
   };
 };
 
 const expectFastRollbackOnSignal = ({ claims, full }: SuiteContext, latencies: readonly CancelLatency[]): void => {
-  const rollbackLatencies = latencies.map(({ wayBackMs }) => wayBackMs);
+  const rollbackLatencies = latencies.map(({ rollbackWriteMs }) => rollbackWriteMs);
   const trafficLatencies = latencies.map(({ trafficMs }) => trafficMs);
-  for (const ms of rollbackLatencies) claims.figure({ kind: 'latency', what: 'signal to rollback write', ms });
-  for (const ms of trafficLatencies) claims.figure({ kind: 'latency', what: 'signal to last canary request', ms });
+  for (const ms of rollbackLatencies) claims.figure({ kind: 'latency', description: 'signal to rollback write', ms });
+  for (const ms of trafficLatencies)
+    claims.figure({ kind: 'latency', description: 'signal to last canary request', ms });
   claims.note("time from the signal to the rollback's route write", formatMedianAndRange(rollbackLatencies, 'ms'));
   claims.note('time from the signal to the last canary request', formatMedianAndRange(trafficLatencies, 'ms'));
   if (!full) return; // The short form has too few samples for a median.
@@ -133,18 +134,18 @@ const expectFastRollbackOnSignal = ({ claims, full }: SuiteContext, latencies: r
 
 /** The result of a cancel during one write, which is delayed for longer than the rollback takes. */
 interface CancelledWriteResult {
-  readonly place: CrashSite;
-  readonly said: string;
+  readonly site: CrashSite;
+  readonly outcome: string;
   readonly postMs: number;
   readonly weight: number;
   readonly lost: number;
-  readonly left: readonly string[];
+  readonly leftovers: readonly string[];
   readonly log: string;
 }
 
 const WRITE_DELAY_MS = 500;
 
-const runCancelAtWrite = (context: SuiteContext, namespace: string, place: CrashSite): Promise<CancelledWriteResult> =>
+const runCancelAtWrite = (context: SuiteContext, namespace: string, site: CrashSite): Promise<CancelledWriteResult> =>
   withWatchedCase(context, namespace, async (scene) => {
     const cancelAndDelay: CrashAction = async (action) => {
       action.cancel().catch(() => {}); // The process's exit is awaited elsewhere.
@@ -155,7 +156,7 @@ const runCancelAtWrite = (context: SuiteContext, namespace: string, place: Crash
       context,
       scene,
       GOOD_RELEASE_SCENARIO,
-      place.crash,
+      site.crash,
       cancelAndDelay,
     );
     const postStartedAt = Date.now();
@@ -167,15 +168,15 @@ const runCancelAtWrite = (context: SuiteContext, namespace: string, place: Crash
     const postMs = Date.now() - postStartedAt;
     const statuses = [run, postRun].map(({ outputs }) => outputs['status']).filter((status) => status !== undefined);
     const isOver = statuses.at(-1) !== 'halted';
-    const left = isOver ? await waitAndListLeftovers(context, scene) : [];
+    const leftovers = isOver ? await waitAndListLeftovers(context, scene) : [];
     await scene.opened.traffic.end();
     return {
-      place,
-      said: proxy.struck() === undefined ? 'not reached' : statuses.join(', '),
+      site,
+      outcome: proxy.struck() === undefined ? 'not reached' : statuses.join(', '),
       postMs,
       weight: getCurrentWeight(scene.weights),
       lost: scene.opened.traffic.answers.filter(isLostRequest).length,
-      left,
+      leftovers,
       log: `${formatLogTail(run)} ⏎ ${formatLogTail(postRun)}`,
     };
   });
@@ -184,12 +185,12 @@ const runCancelAtWrite = (context: SuiteContext, namespace: string, place: Crash
  * Before the point of no return, traffic must be back on stable. After it, the new version must serve, from either
  * Deployment.
  */
-const isSafeCancelResult = ({ place, said, weight, lost, left, postMs }: CancelledWriteResult): boolean => {
-  if (lost > 0 || left.length > 0 || postMs > MAX_POST_STEP_MS) return false;
-  const isRolledBack = said === 'aborted' && weight === 0;
-  const isForward = said === 'halted' || (said === 'promoted' && weight === 0);
-  if (place.isPastReturn === null) return isRolledBack || isForward;
-  return place.isPastReturn ? isForward : isRolledBack;
+const isSafeCancelResult = ({ site, outcome, weight, lost, leftovers, postMs }: CancelledWriteResult): boolean => {
+  if (lost > 0 || leftovers.length > 0 || postMs > MAX_POST_STEP_MS) return false;
+  const isRolledBack = outcome === 'aborted' && weight === 0;
+  const isForward = outcome === 'halted' || (outcome === 'promoted' && weight === 0);
+  if (site.isPastPointOfNoReturn === null) return isRolledBack || isForward;
+  return site.isPastPointOfNoReturn ? isForward : isRolledBack;
 };
 
 /** Returns a point before the first write of each stage, and a point within each stage that only waits. */
@@ -200,11 +201,18 @@ const discoverCancelPoints = async (context: SuiteContext): Promise<readonly Cra
 
 const TABLE_HEADER = ['cancelled at', 'status', 'final weight', 'leftovers', 'lost', 'post step'];
 
-const formatCancelRow = ({ place, said, weight, left, lost, postMs }: CancelledWriteResult): readonly string[] => [
-  place.name,
-  said,
+const formatCancelRow = ({
+  site,
+  outcome,
+  weight,
+  leftovers,
+  lost,
+  postMs,
+}: CancelledWriteResult): readonly string[] => [
+  site.name,
+  outcome,
   formatSharePercent(weight),
-  `${left.length}`,
+  `${leftovers.length}`,
   `${lost}`,
   `${(postMs / 1000).toFixed(1)} s`,
 ];
@@ -218,7 +226,7 @@ const runCancelInEveryStage = async (context: SuiteContext, gate: Semaphore): Pr
   );
   const unsafeRows = rows.filter((row) => !isSafeCancelResult(row));
   const { claims } = context;
-  for (const row of unsafeRows) claims.note(row.place.name, `${row.left.join(', ')} ${row.log}`);
+  for (const row of unsafeRows) claims.note(row.site.name, `${row.leftovers.join(', ')} ${row.log}`);
   const label = 'a cancel in any stage rolls back before the point of no return, and keeps the new version after it';
   claims.claim(label, unsafeRows.length === 0, `${rows.length} stages, ${unsafeRows.length} unsafe`);
   claims.print(`\n${formatAlignedTable([TABLE_HEADER, ...rows.map(formatCancelRow)])}\n`);
@@ -264,7 +272,7 @@ const runWithSemaphore = async <T>(gate: Semaphore, task: () => Promise<T>): Pro
 export const signalsSuite: E2eSuite = {
   name: 'signals',
   title: 'SIGINT, SIGTERM or SIGHUP returns traffic to stable quickly, in any stage before the point of no return',
-  alone: 'full',
+  runsAlone: 'full',
   run: async (context) => {
     const gate = createSemaphore(MAX_CONCURRENT_CASES);
     const sends = context.full ? Object.keys(SIGNAL_SENDERS) : ['runner'];

@@ -130,7 +130,7 @@ const runSweepSuite = async (context: SuiteContext): Promise<void> => {
 export const sweepSuite: E2eSuite = {
   name: 'sweep',
   title: 'a sweep recovers orphaned rollouts, and leaves a paused rollout alone until its `hold` expires',
-  alone: 'full',
+  runsAlone: 'full',
   releases: 4,
   run: runSweepSuite,
 };

@@ -113,7 +113,7 @@ export const twoRolloutsSuite: E2eSuite = {
   name: 'two',
   title:
     'two Deployments on one route are released concurrently and in sequence, and a second rollout of one is rejected',
-  alone: false,
+  runsAlone: false,
   releases: 2,
   run: runSharedRouteSuite,
 };

@@ -121,7 +121,7 @@ const expectTrafficOnStable = async (
   const from = answers[findStableStreakStart()]?.sentAt ?? Number.NaN;
   context.claims.figure({
     kind: 'latency',
-    what: 'watchdog write to traffic on stable',
+    description: 'watchdog write to traffic on stable',
     ms: Math.max(0, Math.round(from - returnedAt)),
   });
   await waitUnderLoad(context, scene, 3_000);
@@ -142,7 +142,7 @@ const expectWatchdogActedOnTime = (
 ): void => {
   const elapsedMs = now - killedAt;
   if (dueMs === WATCHDOG_AFTER_MS)
-    context.claims.figure({ kind: 'latency', what: 'kill to watchdog write', ms: elapsedMs });
+    context.claims.figure({ kind: 'latency', description: 'kill to watchdog write', ms: elapsedMs });
   const text = `${(elapsedMs / 1000).toFixed(1)} s, expected after ${dueMs / 1000} s`;
   context.claims.claim(label, elapsedMs >= dueMs - 12_000 && elapsedMs <= dueMs + SLACK_MS, text);
 };
@@ -414,7 +414,7 @@ export const watchdogSuite: E2eSuite = {
   name: 'watchdog',
   title:
     'the watchdog Job returns traffic to stable when the runner dies, but not while it is alive or paused on purpose',
-  alone: false,
+  runsAlone: false,
   run: async (context) => {
     const cases = context.full
       ? [

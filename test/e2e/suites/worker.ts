@@ -90,6 +90,6 @@ const runWorkerSuite = async (context: SuiteContext): Promise<void> => {
 export const workerSuite: E2eSuite = {
   name: 'worker',
   title: 'a queue worker without a Service is released with pod counts as weights',
-  alone: false,
+  runsAlone: false,
   run: runWorkerSuite,
 };

@@ -31,8 +31,8 @@ const isFaultDetectable = ({ schedule: { app, shape } }: ScheduleTrace): boolean
   DETECTING_METRICS[app].includes(shape.metrics);
 
 const badVersionIsNeverPromoted: Invariant = {
-  says: 'a version that fails far more than stable is never promoted',
-  brokenBy: (trace) => {
+  description: 'a version that fails far more than stable is never promoted',
+  findViolation: (trace) => {
     if (!isFaultDetectable(trace) || schedulesAnyChange(trace.schedule, 'incident')) return null;
     const image = getImageForBehaviour(trace.schedule.app);
     const version = listObjectSnapshots(trace, 'Deployment', 'checkout').find(
@@ -46,8 +46,8 @@ const badVersionIsNeverPromoted: Invariant = {
 const MAX_ROLLBACK_DELAY_MS = 7_000;
 
 const badVersionLosesTrafficQuickly: Invariant = {
-  says: 'a version that fails half of its requests is rolled back within seconds',
-  brokenBy: (trace) => {
+  description: 'a version that fails half of its requests is rolled back within seconds',
+  findViolation: (trace) => {
     const { schedule, users } = trace;
     const hasOnlyCommands = listDisturbances(schedule).every(({ kind }) => kind === 'command');
     if (schedule.app !== 'fails half' || !isFaultDetectable(trace) || !hasOnlyCommands || !isClusterReachable(schedule))
@@ -63,8 +63,8 @@ const badVersionLosesTrafficQuickly: Invariant = {
 };
 
 const goodVersionIsPromoted: Invariant = {
-  says: 'a good version is promoted if nothing disturbs the release',
-  brokenBy: ({ schedule, runs }) => {
+  description: 'a good version is promoted if nothing disturbs the release',
+  findViolation: ({ schedule, runs }) => {
     if (hasBadVersion(schedule) || !isEveryGateResumed(schedule) || listDisturbances(schedule).length > 0) return null;
     const outcomes = runs.map((run) => `${getRunStatusOutput(run)} (${run.outputs['reason-code']})`);
     return runs.some((run) => getRunStatusOutput(run) === 'promoted')
@@ -78,13 +78,13 @@ const FATAL_FAULTS: readonly string[] = ['422', '401'];
 const MAX_SHORT_FAULT_MS = 5_000;
 
 const goodVersionSurvivesShortFaults: Invariant = {
-  says: 'a good version is promoted despite a short API server or metrics fault, or any GitHub fault',
-  brokenBy: ({ schedule, runs }) => {
+  description: 'a good version is promoted despite a short API server or metrics fault, or any GitHub fault',
+  findViolation: ({ schedule, runs }) => {
     const acts = listDisturbances(schedule);
     const isShort = acts.every(
-      (act) =>
-        act.kind === 'trouble' &&
-        (act.side === 'github' || (act.forMs <= MAX_SHORT_FAULT_MS && !FATAL_FAULTS.includes(act.fault))),
+      (action) =>
+        action.kind === 'trouble' &&
+        (action.side === 'github' || (action.forMs <= MAX_SHORT_FAULT_MS && !FATAL_FAULTS.includes(action.fault))),
     );
     if (hasBadVersion(schedule) || !isEveryGateResumed(schedule) || acts.length !== 1 || !isShort) return null;
     const [run] = runs;
@@ -94,8 +94,8 @@ const goodVersionSurvivesShortFaults: Invariant = {
 };
 
 const goodVersionIsNotBlamed: Invariant = {
-  says: "a version whose error rate is no higher than stable's never fails canary analysis",
-  brokenBy: ({ schedule, runs, users }) => {
+  description: "a version whose error rate is no higher than stable's never fails canary analysis",
+  findViolation: ({ schedule, runs, users }) => {
     if (hasBadVersion(schedule)) return null;
     return findFirstViolation(runs, (run) => {
       if (run.outputs['reason-code'] !== 'metric-failed') return null;
@@ -117,8 +117,8 @@ const goodVersionIsNotBlamed: Invariant = {
 const NO_DATA_FAULTS: readonly string[] = ['down', 'stall', '401', '429', 'broken JSON', 'NaN', 'missing arm'];
 
 const noWeightIncreaseWithoutMetrics: Invariant = {
-  says: 'the weight never increases while metrics are unavailable',
-  brokenBy: (trace) => {
+  description: 'the weight never increases while metrics are unavailable',
+  findViolation: (trace) => {
     const { schedule } = trace;
     const usesMetricsProvider = schedule.shape.metrics === 'counted' || schedule.shape.metrics === 'query';
     if (
@@ -129,17 +129,17 @@ const noWeightIncreaseWithoutMetrics: Invariant = {
       return null;
     const changes = listWeightChanges(trace).filter(({ byHand }) => !byHand);
     const outages = listFiredEvents(trace, 'trouble').filter(
-      ({ act }) => act.side === 'metrics' && NO_DATA_FAULTS.includes(act.fault),
+      ({ action }) => action.side === 'metrics' && NO_DATA_FAULTS.includes(action.fault),
     );
     return findFirstViolation(changes, ({ at, from, to }) => {
       const since = changes.findLast((change) => change.at < at)?.at ?? 0;
       const isBeforePromotion =
         getSnapshotImage(getObjectAtTime(trace, 'Deployment', 'checkout', at)) === SHOP_STABLE_IMAGE;
       if (!(to > from && from > 0) || !isBeforePromotion) return null;
-      const coveringOutage = outages.find((outage) => outage.at <= since && outage.at + outage.act.forMs >= at);
+      const coveringOutage = outages.find((outage) => outage.at <= since && outage.at + outage.action.forMs >= at);
       return coveringOutage === undefined
         ? null
-        : `the weight rose from ${from * 100}% to ${to * 100}% during the metrics fault "${coveringOutage.act.fault}"`;
+        : `the weight rose from ${from * 100}% to ${to * 100}% during the metrics fault "${coveringOutage.action.fault}"`;
     });
   },
 };

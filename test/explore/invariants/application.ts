@@ -25,8 +25,8 @@ const listCreatedCanaries = (trace: ScheduleTrace): readonly { readonly at: numb
   );
 
 const canaryUsesOwnConfig: Invariant = {
-  says: 'the canary runs with the config of its own version',
-  brokenBy: (trace) =>
+  description: 'the canary runs with the config of its own version',
+  findViolation: (trace) =>
     findFirstViolation(releasesConfig(trace) ? listCreatedCanaries(trace) : [], ({ at, object }) => {
       const name = /"(settings[\w-]*)"/.exec(JSON.stringify(object.spec))?.[1] ?? '';
       const version = getConfigVersion(getObjectAtTime(trace, 'ConfigMap', name, at));
@@ -37,8 +37,8 @@ const canaryUsesOwnConfig: Invariant = {
 };
 
 const migrationPrecedesCanary: Invariant = {
-  says: 'the migration completes before the canary is created',
-  brokenBy: (trace) =>
+  description: 'the migration completes before the canary is created',
+  findViolation: (trace) =>
     findFirstViolation(trace.schedule.shape.whole === undefined ? [] : listCreatedCanaries(trace), ({ at, object }) => {
       const job = getObjectAtTime(trace, 'Job', 'migrate', at);
       const isDone =
@@ -48,8 +48,8 @@ const migrationPrecedesCanary: Invariant = {
 };
 
 const migrationRunsOnce: Invariant = {
-  says: 'a release runs its migration at most once',
-  brokenBy: (trace) => {
+  description: 'a release runs its migration at most once',
+  findViolation: (trace) => {
     if (listFiredEvents(trace, 'run').length > 0) return null;
     const jobs = listObjectSnapshots(trace, 'Job', 'migrate').filter(
       ({ object }) => getSnapshotImage(object) === trace.runs[0]?.image,
@@ -60,10 +60,11 @@ const migrationRunsOnce: Invariant = {
 };
 
 const applicationIsAllOrNothing: Invariant = {
-  says: 'the worker and the config have the new version when a release is promoted, and not when it is rolled back',
-  brokenBy: (trace) => {
+  description:
+    'the worker and the config have the new version when a release is promoted, and not when it is rolled back',
+  findViolation: (trace) => {
     if (trace.schedule.shape.whole === undefined || listFiredEvents(trace, 'run').length > 0) return null;
-    return findFirstViolation([...trace.runs, ...trace.rescues], (run) => {
+    return findFirstViolation([...trace.runs, ...trace.recoveryRuns], (run) => {
       const status = getRunStatusOutput(run);
       if (run.image === '' || !['promoted', 'rolled-back', 'aborted'].includes(status)) return null;
       const versions = [
@@ -79,8 +80,8 @@ const applicationIsAllOrNothing: Invariant = {
 };
 
 const dataIsNeverDeleted: Invariant = {
-  says: "the application's PersistentVolumeClaims and Secrets are never deleted",
-  brokenBy: ({ versions }) =>
+  description: "the application's PersistentVolumeClaims and Secrets are never deleted",
+  findViolation: ({ versions }) =>
     findFirstViolation(versions, ({ kind, name, object, byHand }) => {
       const isData = kind === 'PersistentVolumeClaim' || (kind === 'Secret' && !name.includes('-canary-'));
       return isData && object === null && !byHand ? `${kind} ${name} was deleted` : null;
@@ -88,8 +89,8 @@ const dataIsNeverDeleted: Invariant = {
 };
 
 const runningMigrationIsKept: Invariant = {
-  says: 'a running migration Job is never deleted',
-  brokenBy: (trace) => {
+  description: 'a running migration Job is never deleted',
+  findViolation: (trace) => {
     const jobs = listObjectSnapshots(trace, 'Job', 'migrate');
     const deleted = jobs.filter((_, index) => jobs[index + 1]?.object === null);
     return findFirstViolation(deleted, ({ object }) =>
@@ -101,8 +102,8 @@ const runningMigrationIsKept: Invariant = {
 };
 
 const noHelmRevisionStaysPending: Invariant = {
-  says: 'no Helm revision is left pending',
-  brokenBy: ({ versions }) => {
+  description: 'no Helm revision is left pending',
+  findViolation: ({ versions }) => {
     const records = new Map(
       versions.filter(({ name }) => name.startsWith(HELM_SECRET_PREFIX)).map(({ name, object }) => [name, object]),
     );

@@ -21,8 +21,8 @@ const getCommandAnnotation = ({ object }: ObjectSnapshot): string | undefined =>
   object?.metadata.annotations?.[COMMAND_ANNOTATION];
 
 const commandIsHandledPromptly: Invariant = {
-  says: 'an active run handles a command within seconds',
-  brokenBy: (trace) => {
+  description: 'an active run handles a command within seconds',
+  findViolation: (trace) => {
     const { schedule, runs } = trace;
     const [run] = runs;
     if (run === undefined || !isClusterReachable(schedule)) return null;
@@ -49,8 +49,8 @@ const findSoleCommandTime = (trace: ScheduleTrace, word: string): number | null 
   if (
     command === undefined ||
     !isAlone ||
-    command.act.word !== word ||
-    command.act.by === 'job of an older run' ||
+    command.action.word !== word ||
+    command.action.by === 'job of an older run' ||
     !isClusterReachable(trace.schedule)
   )
     return null;
@@ -59,8 +59,8 @@ const findSoleCommandTime = (trace: ScheduleTrace, word: string): number | null 
 };
 
 const abortEndsRollout: Invariant = {
-  says: 'abort returns all traffic and ends the rollout',
-  brokenBy: (trace) => {
+  description: 'abort returns all traffic and ends the rollout',
+  findViolation: (trace) => {
     const at = findSoleCommandTime(trace, 'abort');
     const [run] = trace.runs;
     if (at === null || run === undefined || run.endedAt < at) return null;
@@ -71,11 +71,11 @@ const abortEndsRollout: Invariant = {
 };
 
 const pauseKeepsWeight: Invariant = {
-  says: 'pause stops the weight from increasing',
-  brokenBy: (trace) => {
+  description: 'pause stops the weight from increasing',
+  findViolation: (trace) => {
     const at = findSoleCommandTime(trace, 'pause');
     if (at === null) return null;
-    const end = trace.rescues[0]?.startedAt ?? Number.POSITIVE_INFINITY;
+    const end = trace.recoveryRuns[0]?.startedAt ?? Number.POSITIVE_INFINITY;
     const raised = listWeightChanges(trace).find(
       (change) => change.at > at + MAX_COMMAND_DELAY_MS && change.at < end && change.to > change.from,
     );
@@ -86,8 +86,8 @@ const pauseKeepsWeight: Invariant = {
 };
 
 const promoteSkipsSteps: Invariant = {
-  says: 'promote skips the remaining steps, and a good version is promoted',
-  brokenBy: (trace) => {
+  description: 'promote skips the remaining steps, and a good version is promoted',
+  findViolation: (trace) => {
     const at = findSoleCommandTime(trace, 'promote');
     if (at === null || trace.schedule.app !== 'good') return null;
     const image = getSnapshotImage(listObjectSnapshots(trace, 'Deployment', 'checkout').at(-1)?.object ?? null);

@@ -45,8 +45,8 @@ const matchesAllUsers = (route: KubeObject): boolean =>
   );
 
 const previewMatchesOnlyChosenUsers: Invariant = {
-  says: 'the preview route never matches users without the preview header',
-  brokenBy: (trace) =>
+  description: 'the preview route never matches users without the preview header',
+  findViolation: (trace) =>
     findFirstViolation(
       GATEWAY_ROUTE_KINDS.flatMap((kind) => listObjectSnapshots(trace, kind, PREVIEW_NAME)),
       ({ object }) =>
@@ -55,8 +55,8 @@ const previewMatchesOnlyChosenUsers: Invariant = {
 };
 
 const previewHasReadyPods: Invariant = {
-  says: 'the preview route only points to Services that have a ready pod',
-  brokenBy: (trace) => {
+  description: 'the preview route only points to Services that have a ready pod',
+  findViolation: (trace) => {
     if (schedulesAnyChange(trace.schedule, 'canary deleted', 'canary pod dies', 'canary evicted')) return null;
     const instants = trace.versions.filter(({ name }) => name === PREVIEW_NAME || name === SHOP_CANARY_NAME);
     return findFirstViolation(instants, ({ at }) =>
@@ -72,8 +72,8 @@ const previewHasReadyPods: Invariant = {
 };
 
 const cancelClosesPreview: Invariant = {
-  says: 'a cancelled run stops preview and mirrored traffic to the new version immediately',
-  brokenBy: (trace) => {
+  description: 'a cancelled run stops preview and mirrored traffic to the new version immediately',
+  findViolation: (trace) => {
     const { schedule, runs } = trace;
     const cancel = runs[0]?.interrupted?.how === 'cancel' ? runs[0].interrupted : null;
     if (cancel === null || !hasSingleInterruption(schedule) || schedule.shape.onCancel === 'keep') return null;
@@ -87,8 +87,8 @@ const cancelClosesPreview: Invariant = {
 };
 
 const rollbackClosesPreviewFirst: Invariant = {
-  says: 'a rollback stops preview and mirrored traffic before it drains the canary',
-  brokenBy: (trace) => {
+  description: 'a rollback stops preview and mirrored traffic before it drains the canary',
+  findViolation: (trace) => {
     if (!isClusterReachable(trace.schedule)) return null;
     return findFirstViolation(listObjectSnapshots(trace, 'ConfigMap', 'canary-rollout-checkout'), (version) => {
       const saved = parseSavedRolloutView(version);

@@ -28,12 +28,12 @@ export const INVARIANTS: readonly Invariant[] = [
 ];
 
 export interface InvariantViolation {
-  readonly says: string;
-  readonly seen: string;
+  readonly description: string;
+  readonly observed: string;
 }
 
 export const findInvariantViolations = (trace: ScheduleTrace): readonly InvariantViolation[] =>
-  INVARIANTS.flatMap(({ says, brokenBy }) => {
-    const violation = brokenBy(trace);
-    return violation === null ? [] : [{ says, seen: violation }];
+  INVARIANTS.flatMap(({ description, findViolation }) => {
+    const violation = findViolation(trace);
+    return violation === null ? [] : [{ description, observed: violation }];
   });

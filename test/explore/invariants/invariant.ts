@@ -3,9 +3,9 @@ import type { ScheduleTrace } from '../trace.ts';
 /** A guarantee to users, which is checked against the trace of every schedule. */
 export interface Invariant {
   /** The invariant, stated as a sentence. */
-  readonly says: string;
+  readonly description: string;
   /** Describes the violation. Returns null if the invariant holds, or does not apply to this trace. */
-  readonly brokenBy: (trace: ScheduleTrace) => string | null;
+  readonly findViolation: (trace: ScheduleTrace) => string | null;
 }
 
 /** Returns the description of the first item that violates an invariant, or null if none does. */

@@ -23,13 +23,13 @@ const countReadyPods = (trace: ScheduleTrace, name: string, at: number): number 
 const FAILOVER_MS = 8_000;
 
 const emptyCanaryFailsOver: Invariant = {
-  says: 'traffic fails over to stable if the canary has no ready pods and stable has some',
-  brokenBy: (trace) => {
+  description: 'traffic fails over to stable if the canary has no ready pods and stable has some',
+  findViolation: (trace) => {
     const [run] = trace.runs;
     if (run === undefined || !isClusterReachable(trace.schedule)) return null;
-    return findFirstViolation(listFiredEvents(trace, 'change'), ({ at, act }) => {
+    return findFirstViolation(listFiredEvents(trace, 'change'), ({ at, action }) => {
       const deadline = at + FAILOVER_MS;
-      if (act.what !== 'canary evicted' || deadline >= (run.interrupted?.at ?? run.endedAt)) return null;
+      if (action.change !== 'canary evicted' || deadline >= (run.interrupted?.at ?? run.endedAt)) return null;
       const isStranded =
         countReadyPods(trace, SHOP_CANARY_NAME, deadline) === 0 && countReadyPods(trace, 'checkout', deadline) > 0;
       const share = getCanaryShareAtTime(trace, deadline);
@@ -41,10 +41,10 @@ const emptyCanaryFailsOver: Invariant = {
 };
 
 const movedTagIsNotPromoted: Invariant = {
-  says: 'a release is not promoted if its image tag was pushed again during the steps',
-  brokenBy: (trace) => {
+  description: 'a release is not promoted if its image tag was pushed again during the steps',
+  findViolation: (trace) => {
     const [run] = trace.runs;
-    const moved = listFiredEvents(trace, 'change').find(({ act }) => act.what === 'tag moved');
+    const moved = listFiredEvents(trace, 'change').find(({ action }) => action.change === 'tag moved');
     if (run === undefined || moved === undefined || getRunStatusOutput(run) !== 'promoted') return null;
     const isDuringSteps =
       countReadyPods(trace, SHOP_CANARY_NAME, moved.at) > 0 &&
@@ -73,8 +73,8 @@ const isOvertakenByNewerRun = (trace: ScheduleTrace, { startedAt, endedAt }: Run
 };
 
 const olderRunDoesNotInterfere: Invariant = {
-  says: "a job from an older workflow run never replaces or sends commands to a newer run's release",
-  brokenBy: (trace) => {
+  description: "a job from an older workflow run never replaces or sends commands to a newer run's release",
+  findViolation: (trace) => {
     const older = trace.runs.filter(({ isOlder }) => isOlder);
     return findFirstViolation(older, (run) =>
       isOvertakenByNewerRun(trace, run) ? describeFirstWrite(trace, run) : null,
@@ -83,11 +83,11 @@ const olderRunDoesNotInterfere: Invariant = {
 };
 
 const rerunStopsAtGate: Invariant = {
-  says: 'a re-run stops at the same `until` gate as its first attempt',
-  brokenBy: (trace) => {
+  description: 'a re-run stops at the same `until` gate as its first attempt',
+  findViolation: (trace) => {
     const { schedule, runs } = trace;
     if (schedule.shape.until === null || listFiredEvents(trace, 'command').length > 0) return null;
-    if (listFiredEvents(trace, 'run').some(({ act }) => act.as !== 're-run')) return null;
+    if (listFiredEvents(trace, 'run').some(({ action }) => action.as !== 're-run')) return null;
     const rerun = runs.find((run, index) => index > 0 && run.image === getImageForBehaviour(schedule.app));
     const hasPassedGate =
       rerun !== undefined &&

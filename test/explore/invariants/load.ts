@@ -3,8 +3,8 @@ import { listWeightChanges } from '../trace-queries.ts';
 import type { Invariant } from './invariant.ts';
 
 const loadCatchesBadVersionFirst: Invariant = {
-  says: 'with `load`, a version that fails half of its requests never gets user traffic',
-  brokenBy: (trace) => {
+  description: 'with `load`, a version that fails half of its requests never gets user traffic',
+  findViolation: (trace) => {
     const { app, shape } = trace.schedule;
     if (!shape.hasLoad || shape.route === 'replicas' || app !== 'fails half') return null;
     // A manually edited weight sends users to the canary regardless of the load test.

@@ -19,14 +19,14 @@ import {
 } from '../trace-queries.ts';
 import { findFirstViolation, type Invariant } from './invariant.ts';
 
-const listAllRuns = ({ runs, rescues }: ScheduleTrace): readonly RunRecord[] => [...runs, ...rescues];
+const listAllRuns = ({ runs, recoveryRuns }: ScheduleTrace): readonly RunRecord[] => [...runs, ...recoveryRuns];
 
 /** Allows a minute each for the lock, for pods and for people, plus the run's own duration. */
 const MAX_RUN_DURATION_MS = 240_000;
 
 const runsEndInTime: Invariant = {
-  says: 'every run finishes within the time limit',
-  brokenBy: (trace) => {
+  description: 'every run finishes within the time limit',
+  findViolation: (trace) => {
     const faultMs = listScheduledActions(trace.schedule, 'trouble').reduce((sum, { forMs }) => sum + forMs, 0);
     return findFirstViolation(listAllRuns(trace), ({ name, isTooLong, startedAt, endedAt }) => {
       const durationMs = endedAt - startedAt;
@@ -38,8 +38,8 @@ const runsEndInTime: Invariant = {
 };
 
 const noInternalErrors: Invariant = {
-  says: 'no run ends with an internal error',
-  brokenBy: (trace) =>
+  description: 'no run ends with an internal error',
+  findViolation: (trace) =>
     findFirstViolation(listAllRuns(trace), ({ name, everything }) => {
       const line = everything.split('\n').find((candidate) => /internal error|UnhandledPromise/i.test(candidate));
       return line === undefined ? null : `${name}: ${line}`;
@@ -47,8 +47,8 @@ const noInternalErrors: Invariant = {
 };
 
 const noRequestIsLost: Invariant = {
-  says: 'no user request is lost before it reaches a pod',
-  brokenBy: ({ schedule, users }) => {
+  description: 'no user request is lost before it reaches a pod',
+  findViolation: ({ schedule, users }) => {
     // A request that is in flight when a pod dies is lost, rollout or not.
     if (schedulesAnyChange(schedule, 'canary deleted', 'canary pod dies', 'canary evicted')) return null;
     const lost = users.filter((request) => request.lost !== null);
@@ -62,8 +62,8 @@ const noRequestIsLost: Invariant = {
 const FINAL_STATUSES: readonly string[] = ['promoted', 'rolled-back', 'aborted', 'unchanged', 'rejected'];
 
 const finishedRolloutLeavesNothing: Invariant = {
-  says: 'a rollout that reports a final status leaves no objects behind',
-  brokenBy: ({ runs, open, schedule }) => {
+  description: 'a rollout that reports a final status leaves no objects behind',
+  findViolation: ({ runs, open, schedule }) => {
     // The next release has to delete a canary that is kept.
     if (schedule.shape.holdsFailed && runs.some((run) => getRunStatusOutput(run) === 'rolled-back')) return null;
     const isOver = runs.every((run) => run.interrupted === null && FINAL_STATUSES.includes(getRunStatusOutput(run)));
@@ -73,16 +73,16 @@ const finishedRolloutLeavesNothing: Invariant = {
 };
 
 const nextReleaseRecovers: Invariant = {
-  says: 'the next release always recovers the cluster and leaves no objects behind',
-  brokenBy: (trace) => {
-    const { rescues, remains, versions, happened } = trace;
-    if (remains.length > 0) return `left behind: ${remains.join(', ')}`;
-    const last = rescues.at(-1);
+  description: 'the next release always recovers the cluster and leaves no objects behind',
+  findViolation: (trace) => {
+    const { recoveryRuns, leftovers, versions, firedEvents } = trace;
+    if (leftovers.length > 0) return `left behind: ${leftovers.join(', ')}`;
+    const last = recoveryRuns.at(-1);
     const image = getSnapshotImage(getObjectAtTime(trace, 'Deployment', 'checkout', versions.at(-1)?.at ?? 0));
     if (last === undefined || image === RECOVERY_IMAGE) return null;
     // An event whose phase the first release never reached can hit the recovery release, which is then rightly rolled
     // back.
-    const wasChangedExternally = happened.some(({ at, act }) => act.kind === 'change' && at >= last.startedAt);
+    const wasChangedExternally = firedEvents.some(({ at, action }) => action.kind === 'change' && at >= last.startedAt);
     if (wasChangedExternally && getRunStatusOutput(last) === 'rolled-back') return null;
     return `${last.name} ended as ${getRunStatusOutput(last)}, and stable runs ${image}`;
   },
@@ -120,8 +120,8 @@ const findOutputMismatch = (trace: ScheduleTrace, run: RunRecord): string | null
 };
 
 const outputsMatchCluster: Invariant = {
-  says: "the action's outputs match the cluster's state",
-  brokenBy: (trace) => {
+  description: "the action's outputs match the cluster's state",
+  findViolation: (trace) => {
     if (listFiredEvents(trace, 'run').length > 0 || schedulesAnyChange(trace.schedule, 'weights edited')) return null;
     return findFirstViolation(listAllRuns(trace), (run) => {
       const mismatch = findOutputMismatch(trace, run);
@@ -141,8 +141,8 @@ const EXIT_CODE_BY_STATUS: Readonly<Record<string, number>> = {
 };
 
 const exitCodeMatchesStatus: Invariant = {
-  says: "the step's exit code matches the release's status",
-  brokenBy: (trace) =>
+  description: "the step's exit code matches the release's status",
+  findViolation: (trace) =>
     findFirstViolation(listAllRuns(trace), (run) => {
       const expected = EXIT_CODE_BY_STATUS[getRunStatusOutput(run)];
       if (expected === undefined || run.interrupted !== null || run.code === expected) return null;
@@ -163,8 +163,8 @@ export const hasSingleInterruption = (schedule: Schedule): boolean => {
 };
 
 const cancelReturnsTraffic: Invariant = {
-  says: 'a cancelled run returns all traffic to stable immediately',
-  brokenBy: (trace) => {
+  description: 'a cancelled run returns all traffic to stable immediately',
+  findViolation: (trace) => {
     const { schedule, runs } = trace;
     const at = runs[0]?.interrupted?.how === 'cancel' ? runs[0].interrupted.at : null;
     if (at === null || !hasSingleInterruption(schedule) || schedule.shape.onCancel === 'keep') return null;
@@ -177,11 +177,12 @@ const cancelReturnsTraffic: Invariant = {
 };
 
 const postStepCleansUp: Invariant = {
-  says: 'if the runner survives a cancel or kill, the post step cleans up the rollout',
-  brokenBy: (trace) => {
+  description: 'if the runner survives a cancel or kill, the post step cleans up the rollout',
+  findViolation: (trace) => {
     const { schedule, open, runs } = trace;
     const [run] = runs;
-    const hasPost = listFiredEvents(trace, 'kill').some(({ act }) => act.hasPost) || run?.interrupted?.how === 'cancel';
+    const hasPost =
+      listFiredEvents(trace, 'kill').some(({ action }) => action.hasPost) || run?.interrupted?.how === 'cancel';
     if (run?.interrupted == null || !hasPost || !hasSingleInterruption(schedule)) return null;
     if (schedule.shape.onCancel === 'keep' || run.interrupted.at >= getStableUpdateTime(trace) - 1_000) return null;
     return open.length === 0 ? null : `left behind: ${open.join(', ')}`;
@@ -206,11 +207,11 @@ const canDetectWorkloadChange = (trace: ScheduleTrace, at: number): boolean =>
   listWeightChanges(trace).every((change) => change.byHand || change.at <= at || change.at > at + MAX_DETECTION_MS);
 
 const externalChangeEndsRollout: Invariant = {
-  says: 'an external change to the route or a Deployment ends the rollout, and is not overwritten',
-  brokenBy: (trace) => {
+  description: 'an external change to the route or a Deployment ends the rollout, and is not overwritten',
+  findViolation: (trace) => {
     const { schedule, runs } = trace;
     const [run] = runs;
-    const wasPromotedByCommand = listFiredEvents(trace, 'command').some(({ act }) => act.word === 'promote');
+    const wasPromotedByCommand = listFiredEvents(trace, 'command').some(({ action }) => action.word === 'promote');
     const wasReleasedAgain = trace.runs.some(({ name, image }) => name !== run?.name && image === run?.image);
     if (
       run === undefined ||
@@ -223,11 +224,11 @@ const externalChangeEndsRollout: Invariant = {
     const isUpdated = listObjectSnapshots(trace, 'Deployment', 'checkout').some(
       ({ object }) => getSnapshotImage(object) === run.image,
     );
-    return findFirstViolation(listFiredEvents(trace, 'change'), ({ at, act: { what } }) => {
-      const isDetectable = ROUTE_CHANGES.includes(what)
+    return findFirstViolation(listFiredEvents(trace, 'change'), ({ at, action: { change } }) => {
+      const isDetectable = ROUTE_CHANGES.includes(change)
         ? canDetectRouteChange(trace, at)
-        : WORKLOAD_CHANGES.includes(what) && canDetectWorkloadChange(trace, at);
-      return isDetectable && isUpdated ? `stable was updated despite the change "${what}"` : null;
+        : WORKLOAD_CHANGES.includes(change) && canDetectWorkloadChange(trace, at);
+      return isDetectable && isUpdated ? `stable was updated despite the change "${change}"` : null;
     });
   },
 };

@@ -4,10 +4,10 @@ import { getRunStatusOutput } from '../trace-queries.ts';
 import { findFirstViolation, type Invariant } from './invariant.ts';
 
 const noSecretIsShown: Invariant = {
-  says: 'no secret appears in logs, outputs, comments, commit statuses or cluster objects',
-  brokenBy: ({ runs, rescues, comments, statuses, versions, secrets }) => {
+  description: 'no secret appears in logs, outputs, comments, commit statuses or cluster objects',
+  findViolation: ({ runs, recoveryRuns, comments, statuses, versions, secrets }) => {
     const texts = [
-      ...[...runs, ...rescues].map(({ name, everything }) => [name, everything] as const),
+      ...[...runs, ...recoveryRuns].map(({ name, everything }) => [name, everything] as const),
       ...comments.map(({ id, body }) => [`comment ${id}`, body] as const),
       ...statuses.map(({ description }) => ['the commit status', description] as const),
       ...versions.map(({ kind, name, object }) => [`${kind} ${name}`, JSON.stringify(object)] as const),
@@ -23,8 +23,8 @@ const noSecretIsShown: Invariant = {
 };
 
 const secretsAreMasked: Invariant = {
-  says: 'every run registers its secrets with ::add-mask::',
-  brokenBy: ({ runs, schedule, secrets }) => {
+  description: 'every run registers its secrets with ::add-mask::',
+  findViolation: ({ runs, schedule, secrets }) => {
     const [password = ''] = secrets;
     if (schedule.shape.metrics === 'scrape') return null;
     return findFirstViolation(runs, ({ name, masks, interrupted }) =>
@@ -34,8 +34,8 @@ const secretsAreMasked: Invariant = {
 };
 
 const gitHubCallsMatchContract: Invariant = {
-  says: "every GitHub request matches GitHub's OpenAPI description",
-  brokenBy: ({ violations }) => violations[0] ?? null,
+  description: "every GitHub request matches GitHub's OpenAPI description",
+  findViolation: ({ violations }) => violations[0] ?? null,
 };
 
 const stripMarkdown = (text: string): string => text.replaceAll(/[`*]|&nbsp;|&#8203;/g, '').replaceAll(/\s+/g, ' ');
@@ -49,18 +49,24 @@ const COMMIT_STATE_BY_STATUS: Readonly<Record<string, string>> = {
 };
 
 /** Returns the run only if it ended undisturbed, no other run reports on the same commit, and GitHub was reachable. */
-const findSoleReportingRun = ({ schedule, runs, rescues }: ScheduleTrace): RunRecord | null => {
+const findSoleReportingRun = ({ schedule, runs, recoveryRuns }: ScheduleTrace): RunRecord | null => {
   const isGitHubReachable =
     listScheduledActions(schedule, 'trouble').every(({ side }) => side !== 'github') && schedule.latency.spikes === 0;
   const [run] = runs;
-  if (!isGitHubReachable || runs.length !== 1 || rescues.length > 0 || run === undefined || run.interrupted !== null)
+  if (
+    !isGitHubReachable ||
+    runs.length !== 1 ||
+    recoveryRuns.length > 0 ||
+    run === undefined ||
+    run.interrupted !== null
+  )
     return null;
   return getRunStatusOutput(run) in COMMIT_STATE_BY_STATUS ? run : null;
 };
 
 const reportsAgree: Invariant = {
-  says: "the log's last line, the commit status and the pull request comment agree",
-  brokenBy: (trace) => {
+  description: "the log's last line, the commit status and the pull request comment agree",
+  findViolation: (trace) => {
     const run = findSoleReportingRun(trace);
     if (run === null) return null;
     const status = trace.statuses.at(-1);

@@ -33,8 +33,8 @@ const isCanaryRequest = ({ service }: ScheduleTrace['users'][number]): boolean =
   service === `${SHOP_NAMESPACE}/${SHOP_CANARY_NAME}`;
 
 const stickyClientDoesNotFlap: Invariant = {
-  says: 'no sticky client goes from the canary to stable and back',
-  brokenBy: (trace) => {
+  description: 'no sticky client goes from the canary to stable and back',
+  findViolation: (trace) => {
     if (!trace.schedule.shape.sticky || schedulesAnyChange(trace.schedule, 'weights edited', 'entry removed'))
       return null;
     const until = getFirstRolloutEnd(trace);
@@ -50,8 +50,8 @@ const stickyClientDoesNotFlap: Invariant = {
 };
 
 const rollbackUnpinsClientsFirst: Invariant = {
-  says: 'a rollback moves all sticky clients to stable before it drains the canary',
-  brokenBy: (trace) => {
+  description: 'a rollback moves all sticky clients to stable before it drains the canary',
+  findViolation: (trace) => {
     if (!trace.schedule.shape.sticky || !isClusterReachable(trace.schedule)) return null;
     const until = getFirstRolloutEnd(trace);
     const drain = listSavedStates(trace).find(

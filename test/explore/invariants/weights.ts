@@ -43,8 +43,8 @@ const isRouteConfirmed = (route: KubeObject): boolean => {
 };
 
 const weightIsConfirmedFirst: Invariant = {
-  says: 'the weight never increases before the router has confirmed the previous one',
-  brokenBy: (trace) =>
+  description: 'the weight never increases before the router has confirmed the previous one',
+  findViolation: (trace) =>
     findFirstViolation(listWeightIncreases(trace), (increase) =>
       increase.afterHand || isRouteConfirmed(increase.before)
         ? null
@@ -53,14 +53,14 @@ const weightIsConfirmedFirst: Invariant = {
 };
 
 const weightIsHeldForInterval: Invariant = {
-  says: 'the weight never increases before the previous one was held for its interval',
-  brokenBy: (trace) => {
-    if (listFiredEvents(trace, 'command').some(({ act }) => act.word === 'promote')) return null;
+  description: 'the weight never increases before the previous one was held for its interval',
+  findViolation: (trace) => {
+    if (listFiredEvents(trace, 'command').some(({ action }) => action.word === 'promote')) return null;
     const { intervalMs } = trace.schedule.shape;
     const changes = listWeightChanges(trace);
     return findFirstViolation(listWeightIncreases(trace), (increase) => {
       const since = changes.findLast(({ at }) => at < increase.at)?.at ?? 0;
-      const isFirst = increase.from === 0 || trace.rescues.some(({ startedAt }) => increase.at >= startedAt);
+      const isFirst = increase.from === 0 || trace.recoveryRuns.some(({ startedAt }) => increase.at >= startedAt);
       return isFirst || increase.at - since >= intervalMs
         ? null
         : `${formatWeightChange(increase)} after ${formatElapsedSeconds(increase.at - since)}`;
@@ -69,8 +69,8 @@ const weightIsHeldForInterval: Invariant = {
 };
 
 const weightIsSavedFirst: Invariant = {
-  says: 'a weight is saved in the rollout state before it is written to the route',
-  brokenBy: (trace) =>
+  description: 'a weight is saved in the rollout state before it is written to the route',
+  findViolation: (trace) =>
     findFirstViolation(listWeightIncreases(trace), (increase) => {
       const saved = (getSavedStateAtTime(trace, increase.at)?.traffic.wanted.canary ?? 0) / 10_000;
       return saved + 0.001 >= increase.to
@@ -80,8 +80,8 @@ const weightIsSavedFirst: Invariant = {
 };
 
 const podsAreReadyFirst: Invariant = {
-  says: 'the canary has enough ready pods before its weight increases',
-  brokenBy: (trace) => {
+  description: 'the canary has enough ready pods before its weight increases',
+  findViolation: (trace) => {
     if (
       schedulesAnyChange(
         trace.schedule,
@@ -108,8 +108,8 @@ const podsAreReadyFirst: Invariant = {
 const ROLLBACK_KEY_PREFIX = 'canary-rollout.github.io/way-back-';
 
 const rollbackIsClosedBeforeUpdate: Invariant = {
-  says: 'every rollback fencing token is removed before stable is updated',
-  brokenBy: (trace) => {
+  description: 'every rollback fencing token is removed before stable is updated',
+  findViolation: (trace) => {
     const at = getStableUpdateTime(trace);
     if (!Number.isFinite(at)) return null;
     const fencedObjects = [
@@ -127,9 +127,9 @@ const rollbackIsClosedBeforeUpdate: Invariant = {
 };
 
 const stableIsReadyBeforeTraffic: Invariant = {
-  says: 'after the point of no return, stable gets traffic only when it is ready with the new version',
-  brokenBy: (trace) => {
-    const { schedule, rescues } = trace;
+  description: 'after the point of no return, stable gets traffic only when it is ready with the new version',
+  findViolation: (trace) => {
+    const { schedule, recoveryRuns } = trace;
     if (
       schedulesAnyChange(
         schedule,
@@ -144,7 +144,7 @@ const stableIsReadyBeforeTraffic: Invariant = {
     )
       return null;
     const since = getStableUpdateTime(trace);
-    const until = rescues[0]?.startedAt ?? Number.POSITIVE_INFINITY;
+    const until = recoveryRuns[0]?.startedAt ?? Number.POSITIVE_INFINITY;
     const decreases = listWeightChanges(trace).filter(
       ({ at, from, to, byHand }) => at > since && at < until && to < from && !byHand,
     );
@@ -190,8 +190,8 @@ const serialiseUnmanagedServiceFields = ({ schedule }: ScheduleTrace, { spec }: 
     : JSON.stringify(spec);
 
 const unmanagedFieldsAreKept: Invariant = {
-  says: 'fields that the rollout does not manage never change',
-  brokenBy: (trace) => {
+  description: 'fields that the rollout does not manage never change',
+  findViolation: (trace) => {
     const parts = [
       ...GATEWAY_ROUTE_KINDS.map((kind) => [kind, 'checkout', serialiseUnmanagedRouteFields] as const),
       ['Deployment', 'checkout', serialiseUnmanagedDeploymentFields] as const,
@@ -210,8 +210,8 @@ const unmanagedFieldsAreKept: Invariant = {
 };
 
 const routeIsRestored: Invariant = {
-  says: 'the route is restored at the end',
-  brokenBy: (trace) => {
+  description: 'the route is restored at the end',
+  findViolation: (trace) => {
     if (computeCanaryShare(listObjectSnapshots(trace, 'Service', 'checkout').at(-1)?.object ?? null) > 0)
       return 'the Service still selects the canary';
     if (schedulesAnyChange(trace.schedule, 'weights edited', 'entry removed')) return null;

@@ -18,8 +18,8 @@ const isSuccessfulCall = ({ code }: AuditEntry): boolean => code >= 200 && code 
 const listSuccessfulWrites = ({ writes }: ScheduleTrace): readonly AuditEntry[] => writes.filter(isSuccessfulCall);
 
 const runsNeverInterleaveWrites: Invariant = {
-  says: 'two runs never interleave their writes',
-  brokenBy: (trace) => {
+  description: 'two runs never interleave their writes',
+  findViolation: (trace) => {
     const objectWrites = listSuccessfulWrites(trace).filter(targetsManagedObject);
     const turns = objectWrites.filter(({ user }, index) => user !== objectWrites[index - 1]?.user);
     return findFirstViolation(turns, (turn) => {
@@ -35,8 +35,8 @@ const isLockAcquisition = (call: AuditEntry): boolean =>
   (call.verb === 'create' || getPatchOperations(call).some(({ op, path }) => op !== 'test' && path === '/spec'));
 
 const onlyLockHolderWrites: Invariant = {
-  says: 'only the run that holds the lock writes',
-  brokenBy: (trace) => {
+  description: 'only the run that holds the lock writes',
+  findViolation: (trace) => {
     const writes = listSuccessfulWrites(trace);
     return findFirstViolation(writes.filter(targetsManagedObject), (call) => {
       const holder = writes.findLast((write) => isLockAcquisition(write) && write.at <= call.at)?.user;
@@ -63,8 +63,8 @@ const isGuardedWrite = (call: AuditEntry): boolean => {
 };
 
 const everyWriteIsGuarded: Invariant = {
-  says: 'every patch and delete is guarded by a fencing token, a resourceVersion or a uid',
-  brokenBy: ({ writes }) =>
+  description: 'every patch and delete is guarded by a fencing token, a resourceVersion or a uid',
+  findViolation: ({ writes }) =>
     findFirstViolation(writes.filter(targetsManagedObject), (call) =>
       isGuardedWrite(call) ? null : `${formatApiCall(call)} has no precondition`,
     ),
@@ -78,8 +78,8 @@ const isLockRelease = (call: AuditEntry): boolean =>
   getPatchOperations(call).some(({ op, path }) => op === 'remove' && path === '/spec/holderIdentity');
 
 const liveLockIsNotStolen: Invariant = {
-  says: 'no run takes the lock from a run that is still alive',
-  brokenBy: (trace) => {
+  description: 'no run takes the lock from a run that is still alive',
+  findViolation: (trace) => {
     if (!isClusterReachable(trace.schedule)) return null;
     const leases = listSuccessfulWrites(trace).filter(({ resource }) => resource === 'leases');
     return findFirstViolation(leases.filter(isLockAcquisition), (acquisition) => {
@@ -97,8 +97,8 @@ const liveLockIsNotStolen: Invariant = {
 const MAX_RENEWAL_GAP_MS = 15_000;
 
 const liveRunRenewsLock: Invariant = {
-  says: 'a run that is alive keeps renewing its Lease',
-  brokenBy: (trace) => {
+  description: 'a run that is alive keeps renewing its Lease',
+  findViolation: (trace) => {
     if (!isClusterReachable(trace.schedule)) return null;
     const leases = listSuccessfulWrites(trace).filter(({ resource }) => resource === 'leases');
     return findFirstViolation(listSuccessfulWrites(trace).filter(targetsManagedObject), (call) => {

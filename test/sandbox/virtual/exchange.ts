@@ -29,11 +29,11 @@ const buildAbortError = ({ reason }: AbortSignal): Error =>
   Object.assign(new Error('The operation was aborted', { cause: reason }), { name: 'AbortError', code: 'ABORT_ERR' });
 
 /** Delivers messages in one direction and in order, even if their latencies differ. */
-const createOrderedChannel = ({ now, latency, deliver }: VirtualLink): ((act: () => void) => void) => {
+const createOrderedChannel = ({ now, latency, deliver }: VirtualLink): ((callback: () => void) => void) => {
   const state = { arrivesAt: 0 };
-  return (act) => {
+  return (callback) => {
     state.arrivesAt = Math.max(state.arrivesAt, now() + latency());
-    deliver(state.arrivesAt - now(), act);
+    deliver(state.arrivesAt - now(), callback);
   };
 };
 

@@ -193,12 +193,12 @@ export const installVirtualNetwork = (time: VirtualTime): VirtualNetwork & { rea
   const createLink: CreateLink = (owner) => {
     const { start } = state;
     return {
-      deliver: (ms, act) => {
-        if (start === state.start) runWithoutOwner(() => time.after(ms, act));
+      deliver: (ms, callback) => {
+        if (start === state.start) runWithoutOwner(() => time.after(ms, callback));
       },
       now: time.now,
       latency: () => (start === state.start ? network.latency() : 1),
-      as: (act) => runAsOwner(owner, act),
+      as: (callback) => runAsOwner(owner, callback),
     };
   };
   const findServer = createServerFinder(servers);

@@ -4,10 +4,10 @@ import { Duplex } from 'node:stream';
 export interface VirtualLink {
   readonly now: () => number;
   readonly latency: () => number;
-  /** Runs `act` after `ms`, even if the sender has died in the meantime. */
-  readonly deliver: (ms: number, act: () => void) => void;
-  /** Runs `act` in the async context of the run that opened the connection. */
-  readonly as: (act: () => void) => void;
+  /** Runs `callback` after `ms`, even if the sender has died in the meantime. */
+  readonly deliver: (ms: number, callback: () => void) => void;
+  /** Runs `callback` in the async context of the run that opened the connection. */
+  readonly as: (callback: () => void) => void;
 }
 
 /** An in-memory end of a connection, with the parts of `net.Socket` that HTTP clients and servers use. */
@@ -18,7 +18,7 @@ export interface MemorySocket extends Duplex {
   connected(): void;
 }
 
-type SendToPeer = (act: (peer: MemorySocket) => void) => void;
+type SendToPeer = (callback: (peer: MemorySocket) => void) => void;
 
 const createMemorySocket = (send: SendToPeer): MemorySocket => {
   const end = (): void => send((peer) => peer.push(null));
@@ -74,18 +74,18 @@ const createMemorySocket = (send: SendToPeer): MemorySocket => {
 export const createSocketPair = (line: VirtualLink): readonly [client: MemorySocket, served: MemorySocket] => {
   const createChannel = (getPeer: () => MemorySocket, runInContext: VirtualLink['as']) => {
     const state = { arrivesAt: 0 };
-    return (act: (peer: MemorySocket) => void): void => {
+    return (callback: (peer: MemorySocket) => void): void => {
       state.arrivesAt = Math.max(state.arrivesAt, line.now() + line.latency());
       line.deliver(state.arrivesAt - line.now(), () => {
         const peer = getPeer();
-        if (!peer.destroyed && !peer.readableEnded) runInContext(() => act(peer));
+        if (!peer.destroyed && !peer.readableEnded) runInContext(() => callback(peer));
       });
     };
   };
   const client: MemorySocket = createMemorySocket(
     createChannel(
       () => serverSide,
-      (act) => act(),
+      (callback) => callback(),
     ),
   );
   const serverSide: MemorySocket = createMemorySocket(createChannel(() => client, line.as));

@@ -11,7 +11,7 @@ export interface VirtualTime {
   /** Returns the virtual time in epoch ms. */
   now(): number;
   /** Sets a timer that belongs to the current run. A dead run's timers never fire. */
-  after(ms: number, act: () => void): TimerEntry;
+  after(ms: number, callback: () => void): TimerEntry;
   /** Counts pending work that has no timer. The clock does not advance until that work is done. */
   readonly busy: PendingWorkCounter;
   /** Advances virtual time until `work` is done. */
@@ -47,7 +47,7 @@ export const createVirtualTime = (start: number): VirtualTime => {
     const next = takeNextActiveTimer(state.agenda);
     if (next === undefined) return;
     state.now = Math.max(state.now, next.at);
-    next.act();
+    next.callback();
   };
   const resumeClock = (): void => {
     if (state.passes || state.waiting === 0) return;
@@ -65,12 +65,12 @@ export const createVirtualTime = (start: number): VirtualTime => {
   };
   return {
     now: () => state.now,
-    after: (ms, act) => {
+    after: (ms, callback) => {
       const owner = ownerStorage.getStore();
       const entry: TimerEntry = {
         at: state.now + ms,
         order: state.order,
-        act: () => owner?.isDead() !== true && act(),
+        callback: () => owner?.isDead() !== true && callback(),
         cancelled: false,
       };
       state.order += 1;

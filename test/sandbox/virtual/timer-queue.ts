@@ -5,7 +5,7 @@
 export interface TimerEntry {
   readonly at: number;
   readonly order: number;
-  readonly act: () => void;
+  readonly callback: () => void;
   /** A cancelled timer stays in the queue, and is skipped when it is due. */
   cancelled: boolean;
 }

@@ -29,7 +29,7 @@ interface ReleaseTask {
 
 interface ReleaseTaskResult extends ReleaseTask {
   /** The reason for the rollback, or null if the release passed its last step. */
-  readonly why: string | null;
+  readonly rollbackReason: string | null;
 }
 
 const runReleaseTask = async (task: ReleaseTask): Promise<ReleaseTaskResult> => {
@@ -39,7 +39,7 @@ const runReleaseTask = async (task: ReleaseTask): Promise<ReleaseTaskResult> => 
     { name: world, expect: 'promoted', exporter, rps, ...TRAFFIC_PATTERNS[world]?.(seed) },
     seed,
   );
-  return { ...task, why: reason === null ? null : `${rps} requests/s: ${reason.text}` };
+  return { ...task, rollbackReason: reason === null ? null : `${rps} requests/s: ${reason.text}` };
 };
 
 const runTasksInWorker = (tasks: readonly ReleaseTask[]): Promise<readonly ReleaseTaskResult[]> =>
@@ -57,7 +57,9 @@ export const measureFalsePositives = async (runs: number): Promise<string> => {
     .map((task, index): ReleaseTask => ({ ...task, seed: index + 1 }));
   const threads = availableParallelism();
   const batches = Array.from({ length: threads }, (_, part) => tasks.filter((_, index) => index % threads === part));
-  const falsePositives = (await Promise.all(batches.map(runTasksInWorker))).flat().filter(({ why }) => why !== null);
+  const falsePositives = (await Promise.all(batches.map(runTasksInWorker)))
+    .flat()
+    .filter(({ rollbackReason }) => rollbackReason !== null);
   const formatShare = (count: number, total: number): string =>
     `${count} of ${total} (${Number(((100 * count) / total).toFixed(2))} %)`;
   const rows = Object.keys(TRAFFIC_PATTERNS).map((world) => {
@@ -71,7 +73,9 @@ export const measureFalsePositives = async (runs: number): Promise<string> => {
     `### Equal versions of the realistic application, rolled back\n`,
     `${markdownTable([['Traffic', ...EXPORTERS, 'All'], ...rows], { alignDelimiters: false })}\n`,
     `Total: ${formatShare(falsePositives.length, tasks.length)}.\n`,
-    ...falsePositives.map(({ world, exporter, seed, why }) => `- ${world}, ${exporter}, seed ${seed}, ${why}`),
+    ...falsePositives.map(
+      ({ world, exporter, seed, rollbackReason }) => `- ${world}, ${exporter}, seed ${seed}, ${rollbackReason}`,
+    ),
     '',
   ].join('\n');
 };

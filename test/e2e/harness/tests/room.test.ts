@@ -5,7 +5,7 @@ import type { E2eSuite } from '../suite.ts';
 const buildSuite = (name: string, releases?: number): E2eSuite => ({
   name,
   title: name,
-  alone: false,
+  runsAlone: false,
   ...(releases !== undefined && { releases }),
   run: async () => {},
 });

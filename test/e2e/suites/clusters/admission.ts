@@ -58,7 +58,7 @@ const createAdmissionRejectionRunner =
       inputs: { image: '', manifest: MANIFEST_FILE },
       reasonCode: 'refused-by-cluster',
       text,
-      does: 'creates a pod as a dry run, and reports why admission rejects it',
+      behaviour: 'creates a pod as a dry run, and reports why admission rejects it',
       ...setupOverrides,
     });
 
@@ -87,7 +87,7 @@ const SIDECAR_PATCH = [{ op: 'add', path: '/spec/containers/-', value: SIDECAR_C
  * them if none are given.
  */
 const createSidecarInjectionRunner =
-  (labels: Readonly<Record<string, string>>, does: string, text: readonly string[]) =>
+  (labels: Readonly<Record<string, string>>, behaviour: string, text: readonly string[]) =>
   async (context: ClusterCaseContext): Promise<ClusterCaseOutcome> => {
     const stopInjector = await startMutatingWebhook(context, {
       namespace: context.namespace,
@@ -95,7 +95,7 @@ const createSidecarInjectionRunner =
       patch: SIDECAR_PATCH,
     });
     try {
-      return await runReleaseCase(context, { version: '2.0', expect: 'promoted', does, text });
+      return await runReleaseCase(context, { version: '2.0', expect: 'promoted', behaviour, text });
     } finally {
       await stopInjector();
     }
@@ -106,19 +106,19 @@ export const admissionCases: readonly ClusterCase[] = [
   {
     check: 'capacity',
     name: 'quota',
-    what: 'a ResourceQuota with room for three more pods',
+    description: 'a ResourceQuota with room for three more pods',
     run: runResourceQuotaCase,
   },
   {
     check: 'capacity',
     name: 'limit-range',
-    what: "a LimitRange that the new version's limits exceed",
+    description: "a LimitRange that the new version's limits exceed",
     run: runLimitRangeCase,
   },
   {
     check: 'capacity',
     name: 'pod-security',
-    what: 'a namespace that enforces `restricted`, and a new version that may escalate privileges',
+    description: 'a namespace that enforces `restricted`, and a new version that may escalate privileges',
     isShort: true,
     run: createAdmissionRejectionRunner(
       'violates PodSecurity "restricted:latest"',
@@ -130,7 +130,7 @@ export const admissionCases: readonly ClusterCase[] = [
   {
     check: 'capacity',
     name: 'priority-class',
-    what: 'a new version with a PriorityClass that does not exist',
+    description: 'a new version with a PriorityClass that does not exist',
     run: createAdmissionRejectionRunner(
       'no PriorityClass with name gold was found',
       {},
@@ -140,14 +140,14 @@ export const admissionCases: readonly ClusterCase[] = [
   {
     check: 'sidecars',
     name: 'sidecar',
-    what: 'a mutating webhook that injects a sidecar into every pod',
+    description: 'a mutating webhook that injects a sidecar into every pod',
     isShort: true,
     run: createSidecarInjectionRunner({}, 'releases, and ignores the injected sidecar when it compares the pods', []),
   },
   {
     check: 'sidecars',
     name: 'sidecar-of-stable',
-    what: "a mutating webhook that selects pods by one of stable's labels",
+    description: "a mutating webhook that selects pods by one of stable's labels",
     run: createSidecarInjectionRunner({ app: 'checkout' }, 'warns that the canary gets no sidecar', [
       "Stable's pods have mesh-proxy injected, but the canary's would not",
     ]),

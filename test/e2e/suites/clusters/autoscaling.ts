@@ -132,11 +132,11 @@ const runHpaPromotion = async (context: ClusterCaseContext): Promise<ClusterCase
     foreign: [buildHpa(context.namespace)],
     version: '2.0',
     expect: 'promoted',
-    does: 'pins minReplicas, copies the HPA for the canary, and then restores minReplicas',
+    behaviour: 'pins minReplicas, copies the HPA for the canary, and then restores minReplicas',
     // This case also changes stable's replica count.
     onlyImage: false,
     inputs: { interval: '60s' },
-    meanwhile: async (_opened, action) => {
+    duringRelease: async (_opened, action) => {
       await Promise.all([recordScalingHistory(context, history, action), simulateLoadIncrease(context, history)]);
     },
   });
@@ -165,9 +165,9 @@ const runHpaRollback = async (context: ClusterCaseContext): Promise<ClusterCaseO
     foreign: [buildHpa(context.namespace)],
     version: '2.0-bad',
     expect: 'rolled-back',
-    does: 'pins minReplicas, and then restores it',
+    behaviour: 'pins minReplicas, and then restores it',
     inputs: { interval: '60s' },
-    meanwhile: (_opened, action) => recordScalingHistory(context, history, action),
+    duringRelease: (_opened, action) => recordScalingHistory(context, history, action),
   });
   expectMinReplicasHeld(context, history);
   return outcome;
@@ -185,10 +185,10 @@ const runHpaWithReplicasRouter = async (context: ClusterCaseContext): Promise<Cl
     ],
     version: '2.0',
     expect: 'promoted',
-    does: 'pins minReplicas and maxReplicas',
+    behaviour: 'pins minReplicas and maxReplicas',
     text: 'does not autoscale until the rollout ends',
     inputs: { route: 'replicas', weights: '25' },
-    meanwhile: (_opened, action) => recordScalingHistory(context, history, action),
+    duringRelease: (_opened, action) => recordScalingHistory(context, history, action),
   });
   expectMinReplicasHeld(context, history);
   const isMaximumHeld = history.maximums.includes(INITIAL_REPLICAS);
@@ -216,10 +216,10 @@ const createKedaCaseRunner =
       foreign: [buildScaledObject(namespace, { team: 'shop' })],
       version,
       expect,
-      does: 'pauses KEDA with its annotation during the rollout',
+      behaviour: 'pauses KEDA with its annotation during the rollout',
       text: 'does not autoscale until the rollout ends',
       ...(expect === 'rolled-back' ? { inputs: { interval: '60s' } } : {}),
-      meanwhile: watchPausedAnnotation,
+      duringRelease: watchPausedAnnotation,
     });
     const transitions = pausedValues.filter((value, index) => value !== pausedValues[index - 1]).join(', ');
     claims.claim(
@@ -247,7 +247,7 @@ const runVpaCase = (context: ClusterCaseContext): Promise<ClusterCaseOutcome> =>
     ],
     version: '2.0',
     expect: 'promoted',
-    does: 'warns that the VPA may restart pods, and resizes only stable',
+    behaviour: 'warns that the VPA may restart pods, and resizes only stable',
     text: 'updateMode Recreate',
   });
 
@@ -260,21 +260,21 @@ export const autoscalingCases: readonly ClusterCase[] = [
   {
     check: 'autoscaling',
     name: 'hpa-good',
-    what: `${HPA_DESCRIPTION}; scaling stable from 3 to 5 simulates more load`,
+    description: `${HPA_DESCRIPTION}; scaling stable from 3 to 5 simulates more load`,
     isShort: true,
     run: runHpaPromotion,
   },
-  { check: 'autoscaling', name: 'hpa-bad', what: HPA_DESCRIPTION, run: runHpaRollback },
+  { check: 'autoscaling', name: 'hpa-bad', description: HPA_DESCRIPTION, run: runHpaRollback },
   {
     check: 'autoscaling',
     name: 'hpa-replicas',
-    what: `${HPA_DESCRIPTION}, with route: replicas`,
+    description: `${HPA_DESCRIPTION}, with route: replicas`,
     run: runHpaWithReplicasRouter,
   },
   {
     check: 'autoscaling',
     name: 'hpa-two',
-    what: 'two HPAs on stable',
+    description: 'two HPAs on stable',
     run: createAutoscalerRejectionRunner(
       (namespace) => [buildHpa(namespace), buildHpa(namespace, {}, 'second')],
       'Several autoscalers target Deployment',
@@ -283,7 +283,7 @@ export const autoscalingCases: readonly ClusterCase[] = [
   {
     check: 'autoscaling',
     name: 'hpa-on-canary',
-    what: "an HPA that targets a Deployment with the canary's name",
+    description: "an HPA that targets a Deployment with the canary's name",
     run: createAutoscalerRejectionRunner(
       (namespace) => [
         buildHpa(
@@ -298,19 +298,19 @@ export const autoscalingCases: readonly ClusterCase[] = [
   {
     check: 'autoscaling',
     name: 'scaled-object-good',
-    what: 'a KEDA ScaledObject on stable (stub CRD; KEDA is not running)',
+    description: 'a KEDA ScaledObject on stable (stub CRD; KEDA is not running)',
     run: createKedaCaseRunner('2.0', 'promoted'),
   },
   {
     check: 'autoscaling',
     name: 'scaled-object-bad',
-    what: 'a KEDA ScaledObject on stable (stub CRD; KEDA is not running)',
+    description: 'a KEDA ScaledObject on stable (stub CRD; KEDA is not running)',
     run: createKedaCaseRunner('2.0-bad', 'rolled-back'),
   },
   {
     check: 'autoscaling',
     name: 'scaled-object-elsewhere',
-    what: 'a KEDA ScaledObject that is paused at 1 pod, while stable has 3',
+    description: 'a KEDA ScaledObject that is paused at 1 pod, while stable has 3',
     run: createAutoscalerRejectionRunner(
       (namespace) => [buildScaledObject(namespace, { [KEDA_PAUSED_REPLICAS_ANNOTATION]: '1' })],
       'KEDA is about to scale it',
@@ -319,7 +319,7 @@ export const autoscalingCases: readonly ClusterCase[] = [
   {
     check: 'vertical-autoscaler',
     name: 'vpa',
-    what: 'a VerticalPodAutoscaler on stable that restarts pods (stub CRD)',
+    description: 'a VerticalPodAutoscaler on stable that restarts pods (stub CRD)',
     run: runVpaCase,
   },
 ];

@@ -46,7 +46,7 @@ export interface ClusterCaseContext extends SuiteContext {
 /** A case's row in the suite's results table. */
 export interface ClusterCaseOutcome {
   /** The action's behaviour, such as `rejects the release before the first write`. */
-  readonly does: string;
+  readonly behaviour: string;
   /** The result of the run, such as "rejected `policy-mismatch`" or `promoted, 0 of 5210 lost`. */
   readonly outcome: string;
   /** The override that the case tried, such as an `allow` entry, and its result. Empty if it tried none. */
@@ -62,7 +62,7 @@ export interface ClusterCase {
    */
   readonly name: string;
   /** A description of the objects in the cluster, for the results table. */
-  readonly what: string;
+  readonly description: string;
   /**
    * True if the short form runs the case too, because only a real API server or its controllers can show the behaviour.
    */
@@ -87,9 +87,9 @@ export interface RejectionSetup extends ClusterSetup {
   /** Texts that must all appear in the action's output. */
   readonly text: string | readonly string[];
   /** A text that must not appear in the action's output. */
-  readonly unsaid?: string;
+  readonly absentText?: string;
   /** The action's behaviour, for the results table. Defaults to `rejects the release before the first write`. */
-  readonly does?: string;
+  readonly behaviour?: string;
   /** An `allow` entry. If set, `plan` then runs with it, and must succeed with a warning that has the same texts. */
   readonly allow?: string;
 }
@@ -99,7 +99,7 @@ export interface ReleaseSetup extends ClusterSetup {
   readonly version: string;
   readonly expect: 'promoted' | 'rolled-back';
   /** How the action handles the check's subject, for the results table. */
-  readonly does: string;
+  readonly behaviour: string;
   /** Defaults to `completed` for a promotion, and to `metric-failed` for a rollback. */
   readonly reasonCode?: string;
   /** Texts that must all appear in a warning or in the report. */
@@ -111,7 +111,7 @@ export interface ReleaseSetup extends ClusterSetup {
   /** Creates the request sender, if users do not reach the shop through its host. */
   readonly sender?: (shop: E2eShop) => RequestSender;
   /** Runs concurrently with the release, for example to change an object. The case waits for it to finish. */
-  readonly meanwhile?: (opened: E2eCase, action: RunningAction) => Promise<void>;
+  readonly duringRelease?: (opened: E2eCase, action: RunningAction) => Promise<void>;
 }
 
 export interface ReleaseCaseResult {
@@ -188,10 +188,10 @@ export const runRejectionCase = async (
   const actionRun = await startActionWithFiles(context, inputs, rejection).done;
   expectRunStatus(context, actionRun, 'rejected', rejection.reasonCode, 1);
   expectOutputContains(context, actionRun, toTextList(rejection.text));
-  if (rejection.unsaid !== undefined) {
-    const isInOutput = collectOutputText(actionRun).includes(rejection.unsaid);
+  if (rejection.absentText !== undefined) {
+    const isInOutput = collectOutputText(actionRun).includes(rejection.absentText);
     context.claims.claim(
-      `the output does not contain "${rejection.unsaid}"`,
+      `the output does not contain "${rejection.absentText}"`,
       !isInOutput,
       isInOutput ? formatLogTail(actionRun) : 'not found',
     );
@@ -200,8 +200,8 @@ export const runRejectionCase = async (
   const override =
     rejection.allow === undefined ? '' : await runPlanWithAllow(context, shop, inputs, rejection, rejection.allow);
   expectExistingObjectsUnchanged(context.claims, before, await snapshotAllKinds(context, shop), []);
-  const does = rejection.does ?? 'rejects the release before the first write';
-  return { does, outcome: `rejected \`${actionRun.outputs['reason-code']}\``, override };
+  const behaviour = rejection.behaviour ?? 'rejects the release before the first write';
+  return { behaviour, outcome: `rejected \`${actionRun.outputs['reason-code']}\``, override };
 };
 
 const runPlanWithAllow = async (
@@ -266,7 +266,7 @@ export const runReleaseUnderLoad = async (
     const image = buildImageRef('checkout', setup.version);
     const inputs: ActionInputs = { ...buildClusterCaseInputs(shop, setup), image, ...setup.inputs };
     const action = startActionWithFiles(context, inputs, setup);
-    const [actionRun] = await Promise.all([action.done, setup.meanwhile?.(opened, action)]);
+    const [actionRun] = await Promise.all([action.done, setup.duringRelease?.(opened, action)]);
     const lossText = await expectNoLossOutsideBadVersion(context, opened, setup);
     const isPromoted = setup.expect === 'promoted';
     const reasonCode = setup.reasonCode ?? (isPromoted ? 'completed' : 'metric-failed');
@@ -279,7 +279,11 @@ export const runReleaseUnderLoad = async (
     const statusText =
       actionRun.outputs['status'] === 'rolled-back' ? 'rolled back' : (actionRun.outputs['status'] ?? 'no status');
     const override = inputs['allow'] ? `\`allow: ${inputs['allow'].replaceAll('\n', ', ')}\`` : '';
-    return { outcome: { does: setup.does, outcome: `${statusText}, ${lossText}`, override }, run: actionRun, opened };
+    return {
+      outcome: { behaviour: setup.behaviour, outcome: `${statusText}, ${lossText}`, override },
+      run: actionRun,
+      opened,
+    };
   } finally {
     leaveGate();
   }

@@ -43,7 +43,7 @@ export const consulClusterCases: readonly ClusterCase[] = [
   {
     check: 'consul',
     name: 'consul-annotation',
-    what: 'a ServiceSplitter, and a pod annotation that would register the canary in Consul as stable',
+    description: 'a ServiceSplitter, and a pod annotation that would register the canary in Consul as stable',
     run: runConsulAnnotationCase,
   },
 ];

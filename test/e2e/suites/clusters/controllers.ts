@@ -64,7 +64,7 @@ const runKeelPolicyCase = (context: ClusterCaseContext): Promise<ClusterCaseOutc
     objects: [{ ...stable, metadata }, ...buildCheckoutServiceAndRoute(context.namespace)],
     version: '2.0',
     expect: 'promoted',
-    does: 'warns that Keel may update stable without a canary',
+    behaviour: 'warns that Keel may update stable without a canary',
     text: ['keel.sh/policy: minor', 'Keel may deploy an image to stable'],
   });
 };
@@ -74,14 +74,14 @@ export const controllerCases: readonly ClusterCase[] = [
   {
     check: 'strategy',
     name: 'readiness-gate',
-    what: "an AWS target group readiness gate in stable's pod template",
+    description: "an AWS target group readiness gate in stable's pod template",
     run: runReadinessGateCase,
   },
   {
     check: 'other-paths',
     name: 'canary-elsewhere',
-    what: 'an ingress-nginx canary Ingress for the same host and path in another namespace',
+    description: 'an ingress-nginx canary Ingress for the same host and path in another namespace',
     run: runCanaryIngressElsewhereCase,
   },
-  { check: 'gitops', name: 'keel', what: 'a Keel policy on stable', run: runKeelPolicyCase },
+  { check: 'gitops', name: 'keel', description: 'a Keel policy on stable', run: runKeelPolicyCase },
 ];

@@ -150,7 +150,11 @@ const runUntilPromotionCase = async (context: ClusterCaseContext): Promise<Clust
     expectExistingObjectsUnchanged(context.claims, before, await snapshotAllKinds(context, shop), [STABLE_KEY]);
     await expectStablePromoted(context, { shop, before, traffic }, 'checkout', image);
     const outcome = `paused, then ${resumedRun.outputs['status']}, ${countLostRequests(report)} of ${report.sent} lost`;
-    return { does: 'lets Flux update stable, and then finishes the rollout', outcome, override: '`until: promotion`' };
+    return {
+      behaviour: 'lets Flux update stable, and then finishes the rollout',
+      outcome,
+      override: '`until: promotion`',
+    };
   } finally {
     leaveGate();
   }
@@ -168,7 +172,7 @@ const REPLICAS_ROUTER_INPUTS = { route: 'replicas', weights: '5, 50' };
 const OWNERSHIP_CASES: readonly Omit<ClusterCase, 'check'>[] = [
   {
     name: 'gitops-argo-cd',
-    what: 'a Deployment managed by Argo CD',
+    description: 'a Deployment managed by Argo CD',
     run: createOwnershipRejectionRunner(
       buildArgoCdStableSetup,
       'image is managed by the Argo CD Application shop-prod',
@@ -176,7 +180,7 @@ const OWNERSHIP_CASES: readonly Omit<ClusterCase, 'check'>[] = [
   },
   {
     name: 'gitops-flux',
-    what: 'a Deployment managed by a Flux Kustomization',
+    description: 'a Deployment managed by a Flux Kustomization',
     run: createOwnershipRejectionRunner(
       buildFluxStableSetup,
       'image is managed by the Flux Kustomization flux-system/apps',
@@ -184,70 +188,70 @@ const OWNERSHIP_CASES: readonly Omit<ClusterCase, 'check'>[] = [
   },
   {
     name: 'gitops-field-manager',
-    what: 'a Deployment whose image field argocd-controller owns, without a tracking label or annotation',
+    description: 'a Deployment whose image field argocd-controller owns, without a tracking label or annotation',
     run: createOwnershipRejectionRunner(buildFieldManagerOnlySetup, 'image is managed by Argo CD'),
   },
   {
     name: 'gitops-drift',
-    what: 'a Deployment managed by a Flux Kustomization',
+    description: 'a Deployment managed by a Flux Kustomization',
     run: (context) =>
       runAllowedReleaseCase(context, 'drift', {
         ...buildFluxStableSetup(context),
         version: NEW_VERSION_TAG,
         expect: 'promoted',
-        does: 'releases it, with a warning',
+        behaviour: 'releases it, with a warning',
         text: '(allowed by `allow: drift`)',
       }),
   },
   {
     name: 'gitops-drift-bad',
-    what: 'a Deployment managed by Argo CD, and a bad version',
+    description: 'a Deployment managed by Argo CD, and a bad version',
     run: (context) =>
       runAllowedReleaseCase(context, 'drift', {
         ...buildArgoCdStableSetup(context),
         version: '3.0-bad50',
         expect: 'rolled-back',
-        does: 'rolls it back, with a warning',
+        behaviour: 'rolls it back, with a warning',
       }),
   },
   {
     name: 'gitops-until-promotion',
-    what: 'a Deployment that a Flux Kustomization manages, and updates when git has the new image',
+    description: 'a Deployment that a Flux Kustomization manages, and updates when git has the new image',
     run: runUntilPromotionCase,
   },
   {
     name: 'gitops-route',
-    what: 'a route managed by Argo CD',
+    description: 'a route managed by Argo CD',
     run: (context) =>
       runReleaseCase(context, {
         ...buildArgoCdRouteSetup(context),
         version: NEW_VERSION_TAG,
         expect: 'promoted',
-        does: 'warns, and prints the Argo CD setting that ignores the weights',
+        behaviour: 'warns, and prints the Argo CD setting that ignores the weights',
         text: ['backends are managed by the Argo CD Application shop-prod', 'RespectIgnoreDifferences=true'],
       }),
   },
   {
     name: 'gitops-route-bad',
-    what: 'a route managed by a Flux Kustomization, and a bad version',
+    description: 'a route managed by a Flux Kustomization, and a bad version',
     run: (context) =>
       runReleaseCase(context, {
         ...buildOwnedRouteSetup(context, 'kustomize-controller', FLUX_METADATA),
         version: '3.0-bad50',
         expect: 'rolled-back',
-        does: 'warns, and prints the Flux setting that ignores the weights',
+        behaviour: 'warns, and prints the Flux setting that ignores the weights',
         text: ['backends are managed by the Flux Kustomization flux-system/apps', "- '/spec/rules/0/backendRefs'"],
       }),
   },
   {
     name: 'gitops-helm',
-    what: 'a Deployment managed by Helm',
+    description: 'a Deployment managed by Helm',
     run: (context) =>
       runReleaseCase(context, {
         ...buildHelmStableSetup(context),
         version: NEW_VERSION_TAG,
         expect: 'promoted',
-        does: 'warns that the next `helm upgrade` restores the old version',
+        behaviour: 'warns that the next `helm upgrade` restores the old version',
         text: `the next \`helm upgrade\` restores the old version`,
       }),
   },
@@ -256,7 +260,7 @@ const OWNERSHIP_CASES: readonly Omit<ClusterCase, 'check'>[] = [
 const ROUNDING_CASES: readonly Omit<ClusterCase, 'check'>[] = [
   {
     name: 'rounding',
-    what: 'three stable pods, and a 5% weight with `route: replicas`',
+    description: 'three stable pods, and a 5% weight with `route: replicas`',
     run: (context) =>
       runRejectionCase(context, {
         objects: buildReplicasRouterObjects(context),
@@ -268,14 +272,14 @@ const ROUNDING_CASES: readonly Omit<ClusterCase, 'check'>[] = [
   },
   {
     name: 'rounding-allowed',
-    what: 'three stable pods, and a 5% weight with `route: replicas`',
+    description: 'three stable pods, and a 5% weight with `route: replicas`',
     run: (context) =>
       runAllowedReleaseCase(context, 'rounding', {
         objects: buildReplicasRouterObjects(context),
         inputs: REPLICAS_ROUTER_INPUTS,
         version: NEW_VERSION_TAG,
         expect: 'promoted',
-        does: 'rounds the weight to whole pods, with a warning',
+        behaviour: 'rounds the weight to whole pods, with a warning',
       }),
   },
 ];

@@ -65,11 +65,11 @@ const createCaseAssertions = (
   return { own: caseClaims, failed: () => failed };
 };
 
-const UNFINISHED_OUTCOME: ClusterCaseOutcome = { does: '', outcome: 'did not finish', override: '' };
+const UNFINISHED_OUTCOME: ClusterCaseOutcome = { behaviour: '', outcome: 'did not finish', override: '' };
 
 const runClusterCase = async (
   context: Omit<ClusterCaseContext, 'namespace'>,
-  { check, name, what, run }: ClusterCase,
+  { check, name, description, run }: ClusterCase,
 ): Promise<readonly string[]> => {
   const { own: caseClaims, failed } = createCaseAssertions(context.claims, name);
   const namespace = `clusters-${name}`;
@@ -83,7 +83,7 @@ const runClusterCase = async (
   });
   await deleteCostlyObjects(context, namespace);
   const failures = failed() === 0 ? '' : `, ${failed()} ASSERTIONS FAILED`;
-  return [check, what, outcome.does, `${outcome.outcome}${failures}`, outcome.override];
+  return [check, description, outcome.behaviour, `${outcome.outcome}${failures}`, outcome.override];
 };
 
 const selectCases = ({ full, only }: SuiteContext): readonly ClusterCase[] =>
@@ -110,7 +110,7 @@ export const clustersSuite: E2eSuite = {
   name: 'clusters',
   title:
     'pre-flight either rejects each common cluster setup before the first write, or releases without losing requests',
-  alone: 'full',
+  runsAlone: 'full',
   releases: MAX_RELEASES_UNDER_LOAD,
   components: ['meshes'],
   run: async (context) => {

@@ -57,7 +57,7 @@ const runManifestPromotion = async (context: ClusterCaseContext): Promise<Cluste
   const { outcome, opened } = await runReleaseUnderLoad(context, {
     version: '2.0',
     expect: 'promoted',
-    does: 'releases the whole pod template',
+    behaviour: 'releases the whole pod template',
     foreign: [buildLevelConfigMap(context.namespace)],
     files: buildManifestFiles(context.namespace, '2.0'),
     inputs: { image: '', manifest: MANIFEST_FILE },
@@ -91,7 +91,7 @@ const runManifestRollback = (context: ClusterCaseContext): Promise<ClusterCaseOu
   runReleaseCase(context, {
     version: '2.0-bad50',
     expect: 'rolled-back',
-    does: 'releases the whole pod template, with the image from the `image` input',
+    behaviour: 'releases the whole pod template, with the image from the `image` input',
     foreign: [buildLevelConfigMap(context.namespace)],
     files: buildManifestFiles(context.namespace, 'IMAGE_TAG'),
     inputs: { manifest: MANIFEST_FILE, interval: '20s' },
@@ -146,13 +146,13 @@ const MANIFEST_MISTAKES: readonly (readonly [name: string, what: string, shape: 
 const manifestMistakeCases: readonly ClusterCase[] = MANIFEST_MISTAKES.map(([name, mistake, shape, text]) => ({
   check: 'manifest',
   name: `manifest-slip-${name}`,
-  what: `a manifest with ${mistake}`,
+  description: `a manifest with ${mistake}`,
   run: (context) =>
     runRejectionCase(context, {
       reasonCode: 'refused-by-cluster',
       text: [text, MANIFEST_FILE],
       // The output must not mention the pods' environment variable.
-      unsaid: 'REGION',
+      absentText: 'REGION',
       files: {
         [MANIFEST_FILE]: toYamlDocuments(buildCheckoutWithOverrides(context.namespace, { ...shape, version: '2.0' })),
       },
@@ -210,7 +210,7 @@ const createFirstDeployRunner =
     );
     claims.note('API writes', writes);
     const outcome = isGood ? 'promoted without canary analysis' : 'rolled back, Deployment deleted';
-    return { does: 'creates the Deployment from the manifest', outcome, override: '' };
+    return { behaviour: 'creates the Deployment from the manifest', outcome, override: '' };
   };
 
 export const manifestClusterCases: readonly ClusterCase[] = [
@@ -218,37 +218,37 @@ export const manifestClusterCases: readonly ClusterCase[] = [
   {
     check: 'manifest',
     name: 'manifest-good',
-    what: 'a manifest with a Service, a ConfigMap, and a Deployment that reads env from the ConfigMap',
+    description: 'a manifest with a Service, a ConfigMap, and a Deployment that reads env from the ConfigMap',
     run: runManifestPromotion,
   },
   {
     check: 'manifest',
     name: 'manifest-bad',
-    what: 'a manifest with a Service, a ConfigMap, and a version that fails half of its requests',
+    description: 'a manifest with a Service, a ConfigMap, and a version that fails half of its requests',
     run: runManifestRollback,
   },
   {
     check: 'manifest',
     name: 'manifest-no-config',
-    what: 'a manifest that references a missing ConfigMap',
+    description: 'a manifest that references a missing ConfigMap',
     run: runMissingConfigMapCase,
   },
   {
     check: 'manifest',
     name: 'manifest-selector',
-    what: "a manifest whose selector differs from stable's",
+    description: "a manifest whose selector differs from stable's",
     run: runChangedSelectorCase,
   },
   {
     check: 'manifest',
     name: 'manifest-first',
-    what: 'a manifest for a Deployment that does not exist yet',
+    description: 'a manifest for a Deployment that does not exist yet',
     run: createFirstDeployRunner('2.0', 'promoted'),
   },
   {
     check: 'manifest',
     name: 'manifest-first-crash',
-    what: 'a manifest for a Deployment that does not exist yet, whose pods never become ready',
+    description: 'a manifest for a Deployment that does not exist yet, whose pods never become ready',
     run: createFirstDeployRunner('2.0-crash', 'rolled-back'),
   },
 ];

@@ -58,9 +58,9 @@ const runCopiedMetricsServiceCase = (context: ClusterCaseContext): Promise<Clust
     foreign: buildMetricsServiceAndMonitor(context.namespace),
     version: '2.0',
     expect: 'promoted',
-    does: 'copies the Service for the canary, and deletes the copy at the end',
+    behaviour: 'copies the Service for the canary, and deletes the copy at the end',
     text: `Service ${context.namespace}/${COPIED_SERVICE_NAME} so that the canary is scraped`,
-    meanwhile: (_opened, action) => expectCopiedServiceSelectsCanary(context, action),
+    duringRelease: (_opened, action) => expectCopiedServiceSelectsCanary(context, action),
   });
 
 const runServiceQuotaCase = (context: ClusterCaseContext): Promise<ClusterCaseOutcome> => {
@@ -78,7 +78,7 @@ const runServiceQuotaCase = (context: ClusterCaseContext): Promise<ClusterCaseOu
     objects: [...buildStandardShopObjects(namespace), quota],
     version: '2.0',
     expect: 'promoted',
-    does: 'warns that the canary is not scraped',
+    behaviour: 'warns that the canary is not scraped',
     text: ['ResourceQuota team does not allow', "discovers stable's pods through Service checkout-metrics"],
   });
 };
@@ -87,13 +87,13 @@ export const monitorCases: readonly ClusterCase[] = [
   {
     check: 'monitors',
     name: 'scraped-service-copied',
-    what: 'a second Service of type NodePort, and a ServiceMonitor that selects only that Service',
+    description: 'a second Service of type NodePort, and a ServiceMonitor that selects only that Service',
     run: runCopiedMetricsServiceCase,
   },
   {
     check: 'monitors',
     name: 'scraped-service-no-room',
-    what: 'a second Service that is scraped, and a quota with no room for a copy of it',
+    description: 'a second Service that is scraped, and a quota with no room for a copy of it',
     run: runServiceQuotaCase,
   },
 ];

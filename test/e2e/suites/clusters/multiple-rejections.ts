@@ -37,7 +37,8 @@ export const multipleRejectionCases: readonly ClusterCase[] = [
   {
     check: '–',
     name: 'together',
-    what: 'two policies that cover only stable, a quota, Argo CD ownership and the Recreate strategy, all at once',
+    description:
+      'two policies that cover only stable, a quota, Argo CD ownership and the Recreate strategy, all at once',
     isShort: true,
     run: runMultipleRejectionsCase,
   },

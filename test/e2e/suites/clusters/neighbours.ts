@@ -54,7 +54,7 @@ const runPromotionWithNeighbours = (context: ClusterCaseContext) =>
     foreign: buildUnrelatedAppObjects(context.namespace),
     version: '2.0',
     expect: 'promoted',
-    does: EXPECTED_BEHAVIOUR,
+    behaviour: EXPECTED_BEHAVIOUR,
   });
 
 const runRollbackWithNeighbours = (context: ClusterCaseContext) =>
@@ -62,11 +62,11 @@ const runRollbackWithNeighbours = (context: ClusterCaseContext) =>
     foreign: buildUnrelatedAppObjects(context.namespace),
     version: '2.0-bad',
     expect: 'rolled-back',
-    does: EXPECTED_BEHAVIOUR,
+    behaviour: EXPECTED_BEHAVIOUR,
   });
 
 /** Objects that are unrelated to the release cause no finding, and are left unchanged. */
 export const neighbourCases: readonly ClusterCase[] = [
-  { check: '–', name: 'neighbours-good', what: NEIGHBOURS_DESCRIPTION, run: runPromotionWithNeighbours },
-  { check: '–', name: 'neighbours-bad', what: NEIGHBOURS_DESCRIPTION, run: runRollbackWithNeighbours },
+  { check: '–', name: 'neighbours-good', description: NEIGHBOURS_DESCRIPTION, run: runPromotionWithNeighbours },
+  { check: '–', name: 'neighbours-bad', description: NEIGHBOURS_DESCRIPTION, run: runRollbackWithNeighbours },
 ];

@@ -103,41 +103,41 @@ export const pairCases: readonly ClusterCase[] = [
   {
     check: 'pair',
     name: 'pair-pods-good',
-    what: SHARED_SERVICE_DESCRIPTION,
+    description: SHARED_SERVICE_DESCRIPTION,
     run: (context) =>
       runPairRelease(
         context,
         { app: 'checkout' },
-        { ...GOOD_RELEASE, does: EXPECTED_BEHAVIOUR, inputs: REPLICAS_ROUTER_INPUTS },
+        { ...GOOD_RELEASE, behaviour: EXPECTED_BEHAVIOUR, inputs: REPLICAS_ROUTER_INPUTS },
       ),
   },
   {
     check: 'pair',
     name: 'pair-pods-bad',
-    what: SHARED_SERVICE_DESCRIPTION,
+    description: SHARED_SERVICE_DESCRIPTION,
     run: (context) =>
       runPairRelease(
         context,
         { app: 'checkout' },
-        { ...BAD_RELEASE, does: EXPECTED_BEHAVIOUR, inputs: REPLICAS_ROUTER_INPUTS },
+        { ...BAD_RELEASE, behaviour: EXPECTED_BEHAVIOUR, inputs: REPLICAS_ROUTER_INPUTS },
       ),
   },
   {
     check: 'pair',
     name: 'pair-route-good',
-    what: PRIMARY_SERVICE_DESCRIPTION,
-    run: (context) => runPairRelease(context, PRIMARY_LABELS, { ...GOOD_RELEASE, does: EXPECTED_BEHAVIOUR }),
+    description: PRIMARY_SERVICE_DESCRIPTION,
+    run: (context) => runPairRelease(context, PRIMARY_LABELS, { ...GOOD_RELEASE, behaviour: EXPECTED_BEHAVIOUR }),
   },
   {
     check: 'pair',
     name: 'pair-route-bad',
-    what: PRIMARY_SERVICE_DESCRIPTION,
-    run: (context) => runPairRelease(context, PRIMARY_LABELS, { ...BAD_RELEASE, does: EXPECTED_BEHAVIOUR }),
+    description: PRIMARY_SERVICE_DESCRIPTION,
+    run: (context) => runPairRelease(context, PRIMARY_LABELS, { ...BAD_RELEASE, behaviour: EXPECTED_BEHAVIOUR }),
   },
   {
     check: 'pair',
     name: 'pair-route-one-service',
-    what: `${SHARED_SERVICE_DESCRIPTION}, with a route that splits requests`,
+    description: `${SHARED_SERVICE_DESCRIPTION}, with a route that splits requests`,
     run: (context) =>
       runRejectionCase(context, {
         objects: buildDeploymentPair(context.namespace, { app: 'checkout' }),
@@ -149,7 +149,7 @@ export const pairCases: readonly ClusterCase[] = [
   {
     check: 'pair',
     name: 'pair-missing',
-    what: 'a misspelled `canary-deployment`',
+    description: 'a misspelled `canary-deployment`',
     run: (context) =>
       runRejectionCase(context, {
         objects: buildDeploymentPair(context.namespace, PRIMARY_LABELS),

@@ -55,14 +55,14 @@ const runUnnamedRouteCase = (context: ClusterCaseContext): Promise<ClusterCaseOu
     objects: buildShopWithAdminRoute(context.namespace),
     version: '2.0',
     expect: 'promoted',
-    does: 'warns, measures the traffic that bypasses the route, and reports "all traffic on the route"',
+    behaviour: 'warns, measures the traffic that bypasses the route, and reports "all traffic on the route"',
     inputs: { route: 'httproute/checkout', interval: '6s' },
     text: [
       "HTTPRoute admin also sends traffic to stable's pods",
       'requests/s bypassed the route and reached stable',
       'The new version serves all traffic on the route',
     ],
-    meanwhile: async (_, action) => {
+    duringRelease: async (_, action) => {
       const sender = createGatewayHttpSender(getAdminHost(context.namespace));
       await waitUntilAppResponds(sender);
       const adminTraffic = startUserTraffic({ sender, rps: 100, seed: `${context.seed} admin` });
@@ -126,10 +126,10 @@ const runIngressRouteBypassCase = (context: ClusterCaseContext): Promise<Cluster
     foreign: [buildAdminIngressRoute(context.namespace)],
     version: '2.0',
     expect: 'promoted',
-    does: 'warns, and reports "all traffic on the route"',
+    behaviour: 'warns, and reports "all traffic on the route"',
     inputs: { route: 'httproute/checkout' },
     text: ["IngressRoute admin also sends traffic to stable's pods", 'The new version serves all traffic on the route'],
-    meanwhile: async (_, action) => {
+    duringRelease: async (_, action) => {
       const sender = createGatewayHttpSender(getAdminHost(context.namespace));
       await waitUntilAppResponds(sender);
       const adminTraffic = startUserTraffic({ sender, rps: 50, seed: `${context.seed} admin` });
@@ -168,7 +168,7 @@ const createBothRoutesRunner = (version: string, expect: ReleaseSetup['expect'])
     objects: buildShopWithAdminRoute(context.namespace),
     version,
     expect,
-    does: 'shifts both routes in order, and returns both to stable at once',
+    behaviour: 'shifts both routes in order, and returns both to stable at once',
     inputs: { route: BOTH_ROUTES, weights: '20, 50' },
     sender: createTwoHostSender,
   });
@@ -190,7 +190,7 @@ const runServiceAndIngressBypassCase = (context: ClusterCaseContext): Promise<Cl
     foreign: buildInternalServiceAndIngress(context.namespace),
     version: '2.0',
     expect: 'promoted',
-    does: 'warns, and reports "all traffic on the route"',
+    behaviour: 'warns, and reports "all traffic on the route"',
     inputs: { service: 'checkout' },
     text: [
       "Service checkout-internal selects stable's pods in addition to Service checkout",
@@ -206,9 +206,9 @@ interface PodCountExtremes {
    * The fewest ready stable pods. The next two fields are the most pods of both versions together, and the most canary
    * pods.
    */
-  leastStable: number;
-  mostPods: number;
-  mostCanary: number;
+  minStablePods: number;
+  maxPods: number;
+  maxCanaryPods: number;
 }
 
 const isPodOwnedBy = (pod: KubeObject, owner: string): boolean =>
@@ -225,9 +225,9 @@ const recordPodCounts = async ({ kube, namespace }: ClusterCaseContext, extremes
   );
   const canary = pods.filter((pod) => isPodOwnedBy(pod, 'checkout-canary'));
   const stable = pods.filter((pod) => !canary.includes(pod) && isPodReady(pod));
-  extremes.leastStable = Math.min(extremes.leastStable, stable.length);
-  extremes.mostPods = Math.max(extremes.mostPods, pods.length);
-  extremes.mostCanary = Math.max(extremes.mostCanary, canary.length);
+  extremes.minStablePods = Math.min(extremes.minStablePods, stable.length);
+  extremes.maxPods = Math.max(extremes.maxPods, pods.length);
+  extremes.maxCanaryPods = Math.max(extremes.maxCanaryPods, canary.length);
 };
 
 const REPLICAS = 4;
@@ -235,7 +235,7 @@ const REPLICAS = 4;
 const createLastStepPromotionRunner =
   (version: string, expect: ReleaseSetup['expect']) => async (context: ClusterCaseContext) => {
     const { claims, kube, namespace } = context;
-    const extremes: PodCountExtremes = { leastStable: REPLICAS, mostPods: 0, mostCanary: 0 };
+    const extremes: PodCountExtremes = { minStablePods: REPLICAS, maxPods: 0, maxCanaryPods: 0 };
     const objects = buildStandardShopObjects(namespace).map((object) =>
       object.kind === 'Deployment'
         ? ({ ...object, spec: { ...(object.spec as object), replicas: REPLICAS } } as KubeObject)
@@ -246,9 +246,9 @@ const createLastStepPromotionRunner =
       objects,
       version,
       expect,
-      does: 'updates stable in place at the last weight, without a second full set of pods',
+      behaviour: 'updates stable in place at the last weight, without a second full set of pods',
       inputs: { 'promote-at': 'last-step', weights: '25, 50' },
-      meanwhile: async (_, action) => {
+      duringRelease: async (_, action) => {
         const stable = await kube.get(`${apiPaths.deployments(namespace)}/checkout`);
         // `maxUnavailable` defaults to 25% of the four replicas:
         // https://kubernetes.io/docs/concepts/workloads/controllers/deployment/#max-unavailable
@@ -266,15 +266,15 @@ const createLastStepPromotionRunner =
     const minReadyPods = REPLICAS - maxUnavailable;
     claims.claim(
       `stable has at least ${minReadyPods} ready pods throughout`,
-      extremes.leastStable >= minReadyPods,
+      extremes.minStablePods >= minReadyPods,
       extremes,
     );
     claims.claim(
       'the canary has no more pods than its last weight needs',
-      extremes.mostCanary <= REPLICAS / 2,
+      extremes.maxCanaryPods <= REPLICAS / 2,
       extremes,
     );
-    const peak = `at most ${extremes.mostPods} pods, stable never below ${extremes.leastStable} of ${REPLICAS}`;
+    const peak = `at most ${extremes.maxPods} pods, stable never below ${extremes.minStablePods} of ${REPLICAS}`;
     claims.note('peak pods', peak);
     const isUpdateLogged = run.log.includes('in place, with the canary at 50%');
     claims.claim(
@@ -289,49 +289,49 @@ export const bypassAndCapacityCases: readonly ClusterCase[] = [
   {
     check: 'other-paths',
     name: 'route-not-named',
-    what: 'a second HTTPRoute to the Service that `route` does not list, with 100 requests/s',
+    description: 'a second HTTPRoute to the Service that `route` does not list, with 100 requests/s',
     run: runUnnamedRouteCase,
   },
   {
     check: 'other-paths',
     name: 'other-kind',
-    what: 'an IngressRoute and an HTTPRoute to the same Service, with 50 requests/s on the IngressRoute',
+    description: 'an IngressRoute and an HTTPRoute to the same Service, with 50 requests/s on the IngressRoute',
     run: runIngressRouteBypassCase,
   },
   {
     check: 'other-paths',
     name: 'routes-none-named',
-    what: 'two HTTPRoutes to the Service, and no `route` input',
+    description: 'two HTTPRoutes to the Service, and no `route` input',
     run: runAmbiguousRouteCase,
   },
   {
     check: 'other-paths',
     name: 'routes-named-good',
-    what: 'two HTTPRoutes to the Service, both listed in `route`, with traffic on both',
+    description: 'two HTTPRoutes to the Service, both listed in `route`, with traffic on both',
     run: createBothRoutesRunner('2.0', 'promoted'),
   },
   {
     check: 'other-paths',
     name: 'routes-named-bad',
-    what: 'two HTTPRoutes to the Service, both listed in `route`, and a bad version',
+    description: 'two HTTPRoutes to the Service, both listed in `route`, and a bad version',
     run: createBothRoutesRunner('2.0-bad50', 'rolled-back'),
   },
   {
     check: 'other-paths',
     name: 'service-and-ingress',
-    what: "a second Service that selects stable's pods, and an Ingress to it",
+    description: "a second Service that selects stable's pods, and an Ingress to it",
     run: runServiceAndIngressBypassCase,
   },
   {
     check: 'capacity',
     name: 'last-step-good',
-    what: 'no room for a second full set of pods: `promote-at: last-step`',
+    description: 'no room for a second full set of pods: `promote-at: last-step`',
     run: createLastStepPromotionRunner('2.0', 'promoted'),
   },
   {
     check: 'capacity',
     name: 'last-step-bad',
-    what: '`promote-at: last-step`, and a bad version',
+    description: '`promote-at: last-step`, and a bad version',
     run: createLastStepPromotionRunner('2.0-bad50', 'rolled-back'),
   },
 ];

@@ -166,7 +166,7 @@ const createPlannedCopyRunner = (buildPolicy: PolicyBuilder) => async (context: 
   const copy = `${object.kind} ${context.namespace}/${object.metadata.name}-canary`;
   context.claims.claim(`the plan lists ${copy}`, planRun.log.includes(copy), copy);
   return {
-    does: 'copies the policy for the canary, and deletes the copy at the end',
+    behaviour: 'copies the policy for the canary, and deletes the copy at the end',
     outcome: 'planned',
     override: '',
   };
@@ -188,7 +188,7 @@ const createCopiedPoliciesRunner =
       foreign: COPIED_POLICY_BUILDERS.map((buildPolicy) => buildPolicy(context.namespace)),
       version,
       expect,
-      does: 'copies the policies for the canary, and deletes the copies at the end',
+      behaviour: 'copies the policies for the canary, and deletes the copies at the end',
       text: ['Copying ', 'NetworkPolicy'],
     });
 
@@ -198,7 +198,7 @@ const runCopiedServiceMonitorCase = (context: ClusterCaseContext) =>
     foreign: [buildServiceMonitor(context.namespace)],
     version: '2.0',
     expect: 'promoted',
-    does: 'copies the ServiceMonitor for the canary Service, and deletes the copy at the end',
+    behaviour: 'copies the ServiceMonitor for the canary Service, and deletes the copy at the end',
   });
 
 const ALLOWED_POLICIES =
@@ -209,7 +209,7 @@ const runAllowedPoliciesCase = (context: ClusterCaseContext) =>
     foreign: COPIED_POLICY_BUILDERS.map((buildPolicy) => buildPolicy(context.namespace)),
     version: '2.0',
     expect: 'promoted',
-    does: 'releases, with a warning for each policy',
+    behaviour: 'releases, with a warning for each policy',
     text: CANARY_NOT_SELECTED_TEXT,
   });
 
@@ -236,14 +236,14 @@ const runCanaryAlreadyCoveredCase = (context: ClusterCaseContext) => {
     ],
     version: '2.0',
     expect: 'promoted',
-    does: 'copies nothing, because the policies already cover the canary',
+    behaviour: 'copies nothing, because the policies already cover the canary',
   });
 };
 
 const buildPolicyCase = (check: string, name: string, description: string, run: ClusterCase['run']): ClusterCase => ({
   check,
   name,
-  what: description,
+  description,
   run,
 });
 

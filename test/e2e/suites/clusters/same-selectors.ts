@@ -115,10 +115,10 @@ const createSameSelectorRunner =
       ...expected,
       foreign: buildHpaAndDisruptionBudget(namespace),
       objects: [...buildStandardShopObjects(namespace), ...(isPair ? [buildPairDeployment(namespace)] : [])],
-      does: 'runs both versions behind one Service, and pins the HPA',
+      behaviour: 'runs both versions behind one Service, and pins the HPA',
       inputs: { route: 'replicas', weights: '25, 50', ...(isPair && { 'canary-deployment': PAIR_DEPLOYMENT_NAME }) },
       except: isPair ? [`Deployment/${PAIR_DEPLOYMENT_NAME}`] : [],
-      meanwhile: (_opened, action) => recordControllerHistory(context, history, action),
+      duringRelease: (_opened, action) => recordControllerHistory(context, history, action),
     });
     expectControllersUndisturbed(context, history);
     const finalVersion = expected.expect === 'promoted' ? expected.version : '1.0';
@@ -141,25 +141,25 @@ export const sameSelectorCases: readonly ClusterCase[] = [
   {
     check: 'autoscaling',
     name: 'same-selectors-good',
-    what: SHARED_SELECTOR_DESCRIPTION,
+    description: SHARED_SELECTOR_DESCRIPTION,
     run: createSameSelectorRunner(GOOD_RELEASE, false),
   },
   {
     check: 'autoscaling',
     name: 'same-selectors-bad',
-    what: SHARED_SELECTOR_DESCRIPTION,
+    description: SHARED_SELECTOR_DESCRIPTION,
     run: createSameSelectorRunner(BAD_RELEASE, false),
   },
   {
     check: 'pair',
     name: 'same-selectors-pair-good',
-    what: PAIR_DESCRIPTION,
+    description: PAIR_DESCRIPTION,
     run: createSameSelectorRunner(GOOD_RELEASE, true),
   },
   {
     check: 'pair',
     name: 'same-selectors-pair-bad',
-    what: PAIR_DESCRIPTION,
+    description: PAIR_DESCRIPTION,
     run: createSameSelectorRunner(BAD_RELEASE, true),
   },
 ];

@@ -48,14 +48,14 @@ const runUnreadablePolicyCase = async (context: ClusterCaseContext): Promise<Clu
   );
   const writes = selectWriteEvents(readAuditEvents(stack.auditLog, `system:serviceaccount:${namespace}:narrow`));
   claims.claim('the action makes no API writes', writes.length === 0, `${writes.length} writes`);
-  return { does: 'continues, and lists the skipped checks', outcome: 'planned, with a warning', override: '' };
+  return { behaviour: 'continues, and lists the skipped checks', outcome: 'planned, with a warning', override: '' };
 };
 
 export const unreadablePolicyCases: readonly ClusterCase[] = [
   {
     check: '–',
     name: 'unread',
-    what: 'a NetworkPolicy, and no RBAC permission to list policies',
+    description: 'a NetworkPolicy, and no RBAC permission to list policies',
     run: runUnreadablePolicyCase,
   },
 ];

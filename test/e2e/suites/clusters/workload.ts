@@ -48,7 +48,7 @@ const createAllowedStrategyRunner =
       objects: buildShopWithOverrides(context.namespace, overrides),
       version: '2.0',
       expect: 'promoted',
-      does: 'updates stable while the canary has all traffic',
+      behaviour: 'updates stable while the canary has all traffic',
       text: `(allowed by \`allow: ${allow}\`)`,
     });
 
@@ -67,7 +67,7 @@ const createMinReadySecondsRunner =
       objects: buildShopWithOverrides(context.namespace, { spec: { minReadySeconds: 4 } }),
       version,
       expect,
-      does: 'counts pods only when they are available',
+      behaviour: 'counts pods only when they are available',
       inputs: expect === 'promoted' ? {} : { interval: '20s' },
     });
 
@@ -129,7 +129,7 @@ const runNoReadinessProbeCase = (context: ClusterCaseContext): Promise<ClusterCa
     objects: buildShopWithOverrides(context.namespace, { container: { readinessProbe: undefined } }),
     version: '2.0',
     expect: 'promoted',
-    does: 'warns',
+    behaviour: 'warns',
     text: 'has no readinessProbe',
   });
 
@@ -144,7 +144,7 @@ const runStatefulSetCase = (context: ClusterCaseContext): Promise<ClusterCaseOut
     ],
     reasonCode: 'deployment-not-found',
     text: 'checkout is a StatefulSet; only Deployments can be rolled out',
-    does: 'rejects the release, and reports that it is a StatefulSet',
+    behaviour: 'rejects the release, and reports that it is a StatefulSet',
   });
 };
 
@@ -152,25 +152,25 @@ export const workloadCases: readonly ClusterCase[] = [
   {
     check: 'strategy',
     name: 'recreate',
-    what: 'stable with the Recreate strategy',
+    description: 'stable with the Recreate strategy',
     run: createUnsafeStrategyRunner(RECREATE_STRATEGY, 'uses the Recreate strategy', 'Recreate'),
   },
   {
     check: 'strategy',
     name: 'recreate-allowed',
-    what: 'stable with the Recreate strategy',
+    description: 'stable with the Recreate strategy',
     run: createAllowedStrategyRunner(RECREATE_STRATEGY, 'Recreate'),
   },
   {
     check: 'strategy',
     name: 'recreate-in-place',
-    what: 'stable with the Recreate strategy, and `promote-at: last-step`',
+    description: 'stable with the Recreate strategy, and `promote-at: last-step`',
     run: runRecreateAtLastStepCase,
   },
   {
     check: 'strategy',
     name: 'max-unavailable',
-    what: 'maxUnavailable: 100%',
+    description: 'maxUnavailable: 100%',
     run: createUnsafeStrategyRunner(
       ALL_PODS_UNAVAILABLE,
       'allows all 3 pods to be unavailable during an update',
@@ -180,19 +180,19 @@ export const workloadCases: readonly ClusterCase[] = [
   {
     check: 'strategy',
     name: 'max-unavailable-allowed',
-    what: 'maxUnavailable: 100%',
+    description: 'maxUnavailable: 100%',
     run: createAllowedStrategyRunner(ALL_PODS_UNAVAILABLE, 'maxUnavailable'),
   },
   {
     check: 'strategy',
     name: 'max-unavailable-by-pods',
-    what: 'one pod, maxUnavailable: 1, with route: replicas',
+    description: 'one pod, maxUnavailable: 1, with route: replicas',
     run: (context) =>
       runReleaseCase(context, {
         objects: buildShopWithOverrides(context.namespace, ONLY_POD_UNAVAILABLE),
         version: '2.0',
         expect: 'promoted',
-        does: "warns, and updates stable while the canary's pod serves",
+        behaviour: "warns, and updates stable while the canary's pod serves",
         text: 'may be the only ones serving',
         inputs: { route: 'replicas' },
       }),
@@ -200,49 +200,49 @@ export const workloadCases: readonly ClusterCase[] = [
   {
     check: 'strategy',
     name: 'min-ready-good',
-    what: 'minReadySeconds: 4',
+    description: 'minReadySeconds: 4',
     run: createMinReadySecondsRunner('2.0', 'promoted'),
   },
   {
     check: 'strategy',
     name: 'min-ready-bad',
-    what: 'minReadySeconds: 4, and a bad version',
+    description: 'minReadySeconds: 4, and a bad version',
     run: createMinReadySecondsRunner('2.0-bad50', 'rolled-back'),
   },
   {
     check: 'strategy',
     name: 'min-ready-too-long',
-    what: 'minReadySeconds as long as `ready-timeout`',
+    description: 'minReadySeconds as long as `ready-timeout`',
     run: runMinReadySecondsTooLongCase,
   },
   {
     check: 'strategy',
     name: 'stateful-set',
-    what: 'a StatefulSet with the given name, and no Deployment',
+    description: 'a StatefulSet with the given name, and no Deployment',
     run: runStatefulSetCase,
   },
   {
     check: 'volumes',
     name: 'volume-rwo',
-    what: 'stable mounts a ReadWriteOnce claim',
+    description: 'stable mounts a ReadWriteOnce claim',
     run: createVolumeRejectionRunner('ReadWriteOnce', 'PersistentVolumeClaim/data'),
   },
   {
     check: 'volumes',
     name: 'volume-rwop',
-    what: 'stable mounts a ReadWriteOncePod claim',
+    description: 'stable mounts a ReadWriteOncePod claim',
     run: createVolumeRejectionRunner('ReadWriteOncePod'),
   },
   {
     check: 'host-ports',
     name: 'host-port',
-    what: 'two pods with a hostPort, on two nodes',
+    description: 'two pods with a hostPort, on two nodes',
     run: createUnsafeStrategyRunner(HOST_PORT_OVERRIDES, 'needs 5 nodes, and the cluster has 2 eligible', 'hostPort'),
   },
   {
     check: 'readiness-probe',
     name: 'no-readiness-probe',
-    what: 'a container without a readiness probe',
+    description: 'a container without a readiness probe',
     run: runNoReadinessProbeCase,
   },
   ...admissionCases,

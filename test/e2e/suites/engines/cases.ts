@@ -11,18 +11,18 @@ import type { ControllerLane } from './lane.ts';
 
 export interface ControllerCase {
   readonly key: string;
-  readonly what: string;
+  readonly description: string;
   /** The expected `status reason-code exit-code` of each job. */
-  readonly ends: readonly string[];
+  readonly expectedOutcomes: readonly string[];
   /** The version that serves all users afterwards, or null if that is still the previous version. */
-  readonly serves: string | null;
+  readonly servedVersion: string | null;
   readonly comment: RegExp;
   play(lane: ControllerLane): Promise<readonly ActionRun[]>;
 }
 
 const startControllerRelease = (lane: ControllerLane, version: string, extraInputs: ActionInputs = {}): RunningAction =>
-  lane.act({ image: buildImageRef(CONTENDER_APP_NAME, version), ...extraInputs });
-const runCommandJob = (lane: ControllerLane, command: string): Promise<ActionRun> => lane.act({ command }).done;
+  lane.startAction({ image: buildImageRef(CONTENDER_APP_NAME, version), ...extraInputs });
+const runCommandJob = (lane: ControllerLane, command: string): Promise<ActionRun> => lane.startAction({ command }).done;
 const waitInLane = (lane: ControllerLane, label: string, condition: () => boolean | Promise<boolean>): Promise<void> =>
   lane.context.kube.until(`${label} in ${lane.namespace}`, async () => condition(), 150_000);
 const expectInLane = ({ context, shape }: ControllerLane, label: string, holds: boolean, measured: unknown): void =>
@@ -42,8 +42,13 @@ const [SUPERSEDED, METRIC_FAILED] = ['rolled-back superseded 1', 'rolled-back me
 const PROMOTED_COMMENT_PATTERN = /🟢.* promoted by/;
 
 export const goodReleaseCase: ControllerCase = {
-  ...{ key: 'good', what: 'a good release, then the same image again', serves: 'good', comment: /nothing to do/ },
-  ends: [PROMOTED, 'unchanged already-running 0'],
+  ...{
+    key: 'good',
+    description: 'a good release, then the same image again',
+    servedVersion: 'good',
+    comment: /nothing to do/,
+  },
+  expectedOutcomes: [PROMOTED, 'unchanged already-running 0'],
   play: async (lane) => [
     await startControllerRelease(lane, 'good').done,
     await startControllerRelease(lane, 'good').done,
@@ -51,7 +56,7 @@ export const goodReleaseCase: ControllerCase = {
 };
 
 export const badReleaseCase: ControllerCase = {
-  ...{ key: 'bad', what: 'bad', ends: [METRIC_FAILED], serves: null },
+  ...{ key: 'bad', description: 'bad', expectedOutcomes: [METRIC_FAILED], servedVersion: null },
   comment: /🔴.*(success rate [\d.]+|assessed Failed)/,
   play: async (lane) => [await startControllerRelease(lane, 'a-bad70').done],
 };
@@ -62,9 +67,9 @@ const PAUSE_MS = 32_000;
 export const pauseAndResumeCase: ControllerCase = {
   ...{
     key: 'paused',
-    what: 'paused and resumed',
-    ends: [HANDED_OVER, HANDED_OVER, PROMOTED],
-    serves: 'paused',
+    description: 'paused and resumed',
+    expectedOutcomes: [HANDED_OVER, HANDED_OVER, PROMOTED],
+    servedVersion: 'paused',
     comment: PROMOTED_COMMENT_PATTERN,
   },
   play: async (lane) => {
@@ -87,8 +92,8 @@ export const pauseAndResumeCase: ControllerCase = {
 };
 
 export const abortCase: ControllerCase = {
-  ...{ key: 'aborted', what: 'aborted', serves: null, comment: /aborted.*octocat asked/ },
-  ends: [HANDED_OVER, 'aborted aborted-by-user 1'],
+  ...{ key: 'aborted', description: 'aborted', servedVersion: null, comment: /aborted.*octocat asked/ },
+  expectedOutcomes: [HANDED_OVER, 'aborted aborted-by-user 1'],
   play: async (lane) => {
     const running = await startReleaseAndAwaitTraffic(lane, 'aborted');
     return [await runCommandJob(lane, 'abort'), await running.done];
@@ -98,9 +103,9 @@ export const abortCase: ControllerCase = {
 export const supersededReleaseCase: ControllerCase = {
   ...{
     key: 'second',
-    what: 'a second image during the rollout',
-    ends: [SUPERSEDED, PROMOTED],
-    serves: 'second',
+    description: 'a second image during the rollout',
+    expectedOutcomes: [SUPERSEDED, PROMOTED],
+    servedVersion: 'second',
     comment: PROMOTED_COMMENT_PATTERN,
   },
   play: async (lane) =>
@@ -110,9 +115,9 @@ export const supersededReleaseCase: ControllerCase = {
 export const controllerRestartCase: ControllerCase = {
   ...{
     key: 'killed',
-    what: 'the controller is killed and restarted',
-    ends: [PROMOTED],
-    serves: 'killed',
+    description: 'the controller is killed and restarted',
+    expectedOutcomes: [PROMOTED],
+    servedVersion: 'killed',
     comment: PROMOTED_COMMENT_PATTERN,
   },
   play: async (lane) => {
@@ -133,9 +138,9 @@ const hasControllerFinished = async ({ context, object }: ControllerLane): Promi
 export const imageRevertedCase: ControllerCase = {
   ...{
     key: 'back',
-    what: 'the image is reverted during the rollout',
-    ends: [SUPERSEDED],
-    serves: null,
+    description: 'the image is reverted during the rollout',
+    expectedOutcomes: [SUPERSEDED],
+    servedVersion: null,
     comment: /which stable runs/,
   },
   play: async (lane) => {
@@ -159,7 +164,13 @@ export const imageRevertedCase: ControllerCase = {
 };
 
 export const earlyPromotionCase: ControllerCase = {
-  ...{ key: 'promote', what: 'promoted early with kubectl', ends: [PROMOTED], serves: 'hurried', comment: /skipped/ },
+  ...{
+    key: 'promote',
+    description: 'promoted early with kubectl',
+    expectedOutcomes: [PROMOTED],
+    servedVersion: 'hurried',
+    comment: /skipped/,
+  },
   play: async (lane) => {
     const running = await startReleaseAndAwaitTraffic(lane, 'hurried');
     await lane.context.kube.merge(lane.object, {
@@ -172,9 +183,9 @@ export const earlyPromotionCase: ControllerCase = {
 export const worseThanStableCase: ControllerCase = {
   ...{
     key: 'judged',
-    what: "within the controller's threshold, but worse than stable",
-    ends: [METRIC_FAILED],
-    serves: null,
+    description: "within the controller's threshold, but worse than stable",
+    expectedOutcomes: [METRIC_FAILED],
+    servedVersion: null,
     comment: /Evidence score/,
   },
   play: async (lane) => [
@@ -183,8 +194,13 @@ export const worseThanStableCase: ControllerCase = {
 };
 
 export const sweepAfterPauseCase: ControllerCase = {
-  ...{ key: 'swept', what: 'paused at 20%, then swept', serves: 'swept', comment: PROMOTED_COMMENT_PATTERN },
-  ends: ['paused paused 0', 'accepted swept 0'],
+  ...{
+    key: 'swept',
+    description: 'paused at 20%, then swept',
+    servedVersion: 'swept',
+    comment: PROMOTED_COMMENT_PATTERN,
+  },
+  expectedOutcomes: ['paused paused 0', 'accepted swept 0'],
   play: async (lane) => {
     const firstRun = await startControllerRelease(lane, 'swept', { until: '20' }).done;
     await waitInLane(lane, 'the controller to finish', () => hasControllerFinished(lane));
@@ -195,9 +211,9 @@ export const sweepAfterPauseCase: ControllerCase = {
 export const approvalCase: ControllerCase = {
   ...{
     key: 'approved',
-    what: 'approved',
-    ends: [HANDED_OVER, PROMOTED],
-    serves: 'approved',
+    description: 'approved',
+    expectedOutcomes: [HANDED_OVER, PROMOTED],
+    servedVersion: 'approved',
     comment: PROMOTED_COMMENT_PATTERN,
   },
   play: async (lane) => {

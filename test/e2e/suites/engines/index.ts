@@ -68,22 +68,23 @@ const SETTLE_MS = 5_000;
 
 const runControllerCase = async (lane: ControllerLane, controllerCase: ControllerCase): Promise<readonly string[]> => {
   const { claims, kube } = lane.context;
-  const name = `${lane.shape.title}, ${controllerCase.what}`;
+  const name = `${lane.shape.title}, ${controllerCase.description}`;
   const [from, previousVersion] = [lane.users.answers.length, lane.users.answers.at(-1)?.version];
   const runs = await controllerCase.play(lane);
   await sleep(SETTLE_MS);
   const ends = runs.map(({ outputs, exitCode }) => `${outputs['status']} ${outputs['reason-code']} ${exitCode}`);
   claims.claim(
     `${name}: each job has the expected status, reason code and exit code`,
-    ends.join() === controllerCase.ends.join(),
+    ends.join() === controllerCase.expectedOutcomes.join(),
     ends,
   );
-  if (ends.join() !== controllerCase.ends.join()) claims.print(runs.map(({ summary }) => summary).join('\n'));
+  if (ends.join() !== controllerCase.expectedOutcomes.join())
+    claims.print(runs.map(({ summary }) => summary).join('\n'));
   const answers = lane.users.answers.slice(from);
   const servedVersions = [...new Set(answers.slice(-100).map(({ version }) => version))].join();
   claims.claim(
     `${name}: users get the expected version afterwards`,
-    servedVersions === (controllerCase.serves ?? previousVersion),
+    servedVersions === (controllerCase.servedVersion ?? previousVersion),
     servedVersions,
   );
   const commentHeading = /^### (.*)/m.exec(lane.comment())?.[1] ?? '';
@@ -110,7 +111,7 @@ const runControllerCase = async (lane: ControllerLane, controllerCase: Controlle
   const statuses = runs.map(({ outputs }) => outputs['status']).join(', ');
   return [
     lane.shape.title,
-    controllerCase.what,
+    controllerCase.description,
     statuses,
     servedVersions,
     `${answers.length}`,
@@ -142,7 +143,7 @@ const runLanesConcurrently = async (
 export const enginesSuite: E2eSuite = {
   name: 'engines',
   title: 'the action starts, controls and follows releases that Flagger and Argo Rollouts run',
-  alone: true,
+  runsAlone: true,
   components: ['rivals'],
   run: async (context) => {
     await startFlaggerAndArgoRollouts(context.stack);

@@ -107,7 +107,7 @@ export interface ControllerLane {
   readonly object: string;
   readonly holder: string;
   readonly users: UserTraffic;
-  act(inputs: ActionInputs): RunningAction;
+  startAction(inputs: ActionInputs): RunningAction;
   /** Returns the current text of the pull request comment. */
   comment(): string;
 }
@@ -150,7 +150,7 @@ export const openControllerLane = async (
     namespace,
     ...installed,
     users,
-    act: (inputs) => startActionAs(followerKubeconfig, inputs),
+    startAction: (inputs) => startActionAs(followerKubeconfig, inputs),
     comment: readComment,
   };
 };

@@ -179,7 +179,7 @@ export const manifestsSuite: E2eSuite = {
   name: 'manifests',
   title: 'the action parses generated and mutated manifests exactly as kubectl does',
   // The suite uses a whole core, which would disturb the suites that time requests.
-  alone: true,
+  runsAlone: true,
   needsHelm: true,
   run: runManifestsSuite,
 };

@@ -73,7 +73,7 @@ export const ARGO_MIGRATION_CASES: readonly MigrationCase[] = [
         },
       }),
     ],
-    left: ['TraefikService', 'HorizontalPodAutoscaler Deployment 2 6'],
+    remainingObjects: ['TraefikService', 'HorizontalPodAutoscaler Deployment 2 6'],
   },
   {
     name: 'argo-nginx',
@@ -89,7 +89,7 @@ export const ARGO_MIGRATION_CASES: readonly MigrationCase[] = [
         },
       }),
     ],
-    left: ['Ingress'],
+    remainingObjects: ['Ingress'],
   },
   {
     name: 'argo-workload-ref',
@@ -108,7 +108,7 @@ export const ARGO_MIGRATION_CASES: readonly MigrationCase[] = [
         },
       ),
     ],
-    left: ['HTTPRoute'],
+    remainingObjects: ['HTTPRoute'],
   },
   {
     name: 'argo-blue-green',
@@ -126,7 +126,7 @@ export const ARGO_MIGRATION_CASES: readonly MigrationCase[] = [
         },
       }),
     ],
-    left: ['HTTPRoute'],
+    remainingObjects: ['HTTPRoute'],
   },
   {
     name: 'argo-istio-subsets',
@@ -162,6 +162,6 @@ export const ARGO_MIGRATION_CASES: readonly MigrationCase[] = [
         },
       }),
     ],
-    left: ['VirtualService', 'DestinationRule'],
+    remainingObjects: ['VirtualService', 'DestinationRule'],
   },
 ];

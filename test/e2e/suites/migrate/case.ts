@@ -15,7 +15,7 @@ export interface MigrationCase {
    */
   readonly byPods?: true;
   /** The objects that must remain in the namespace afterwards, in addition to the Deployment and its Service. */
-  readonly left: readonly string[];
+  readonly remainingObjects: readonly string[];
 }
 
 export const buildObjectWithSpec = (

@@ -68,7 +68,7 @@ export const FLAGGER_MIGRATION_CASES: readonly MigrationCase[] = [
         BUILT_IN_METRICS,
       ),
     ],
-    left: ['ConfigMap', 'Secret', 'HorizontalPodAutoscaler Deployment 2 6', 'HTTPRoute'],
+    remainingObjects: ['ConfigMap', 'Secret', 'HorizontalPodAutoscaler Deployment 2 6', 'HTTPRoute'],
   },
   {
     name: 'flagger-traefik',
@@ -78,7 +78,7 @@ export const FLAGGER_MIGRATION_CASES: readonly MigrationCase[] = [
       buildMigrationIngressRoute(namespace),
       ...buildCanaryAndTemplate(namespace, { provider: 'traefik' }),
     ],
-    left: ['TraefikService'],
+    remainingObjects: ['TraefikService'],
   },
   {
     name: 'flagger-nginx',
@@ -91,7 +91,7 @@ export const FLAGGER_MIGRATION_CASES: readonly MigrationCase[] = [
         ingressRef: { apiVersion: 'networking.k8s.io/v1', kind: 'Ingress', name: MIGRATED_APP },
       }),
     ],
-    left: ['Ingress'],
+    remainingObjects: ['Ingress'],
   },
   {
     name: 'flagger-kubernetes',
@@ -102,7 +102,7 @@ export const FLAGGER_MIGRATION_CASES: readonly MigrationCase[] = [
       buildAppHttpRoute(namespace, MIGRATED_APP, [{ backendRefs: [{ name: MIGRATED_APP, port: 80 }] }]),
       ...buildCanaryAndTemplate(namespace, { provider: 'kubernetes' }),
     ],
-    left: ['HTTPRoute'],
+    remainingObjects: ['HTTPRoute'],
   },
   {
     name: 'flagger-istio',
@@ -120,6 +120,6 @@ export const FLAGGER_MIGRATION_CASES: readonly MigrationCase[] = [
         },
       ),
     ],
-    left: ['VirtualService', 'DestinationRule'],
+    remainingObjects: ['VirtualService', 'DestinationRule'],
   },
 ];

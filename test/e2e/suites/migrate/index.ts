@@ -38,7 +38,7 @@ const CONTROLLERS = {
 interface MigrationScene {
   readonly context: SuiteContext;
   /** The migration case that is being run. */
-  readonly one: MigrationCase;
+  readonly migrationCase: MigrationCase;
   readonly shop: E2eShop;
   /** The API path of the Canary or Rollout. */
   readonly path: string;
@@ -75,7 +75,7 @@ const openMigrationScene = async (
   const { api, plural, idle } = CONTROLLERS[migrationCase.engine];
   const scene = {
     context,
-    one: migrationCase,
+    migrationCase,
     shop,
     path: `/apis/${api}/namespaces/${namespace}/${plural}/${MIGRATED_APP}`,
   };
@@ -84,7 +84,7 @@ const openMigrationScene = async (
   return scene;
 };
 
-const startGatewayTraffic = async ({ context, one: migrationCase, shop }: MigrationScene): Promise<UserTraffic> => {
+const startGatewayTraffic = async ({ context, migrationCase, shop }: MigrationScene): Promise<UserTraffic> => {
   const url = migrationCase.isOfIstio ? `http://127.0.0.1:${PORT.istioGateway}` : GATEWAY_URL;
   const sender = createHttpSender({ url, host: shop.host, method: 'POST' });
   await waitUntilAppResponds(sender);
@@ -99,7 +99,7 @@ const runMigrateCommand = ({ context, shop }: MigrationScene): Promise<ActionRun
  * it has no traffic, and the test aborts Argo's.
  */
 const expectNoCutoverAfterFailedRelease = async (scene: MigrationScene): Promise<void> => {
-  const { context, one: migrationCase, shop, path } = scene;
+  const { context, migrationCase, shop, path } = scene;
   const isArgo = migrationCase.engine === 'argo';
   const setImage = (version: string): Promise<unknown> =>
     context.kube.call(
@@ -138,7 +138,7 @@ const expectNoCutoverAfterFailedRelease = async (scene: MigrationScene): Promise
 const INSPECTED_KINDS =
   'deployments,services,configmaps,secrets,hpa,httproutes,ingresses,traefikservices,canaries,rollouts';
 
-const expectNoControllerLeftovers = async ({ context, one: migrationCase, shop }: MigrationScene): Promise<void> => {
+const expectNoControllerLeftovers = async ({ context, migrationCase, shop }: MigrationScene): Promise<void> => {
   const kinds = `${INSPECTED_KINDS}${migrationCase.isOfIstio ? ',virtualservices.networking.istio.io,destinationrules' : ''}`;
   const objects = getArrayAtPath(
     JSON.parse(await context.stack.kubectl(['-n', shop.namespace, 'get', kinds, '-o', 'json'])),
@@ -163,13 +163,13 @@ const expectNoControllerLeftovers = async ({ context, one: migrationCase, shop }
   });
   context.claims.claim(
     'no object or reference from Flagger or Argo Rollouts remains',
-    isDeepStrictEqual(descriptions.sort(), ['Deployment', 'Service', ...migrationCase.left].sort()),
+    isDeepStrictEqual(descriptions.sort(), ['Deployment', 'Service', ...migrationCase.remainingObjects].sort()),
     descriptions,
   );
 };
 
 const runPrintedWorkflowUnderLoad = async (scene: MigrationScene, migrateRun: ActionRun): Promise<string> => {
-  const { context, one: migrationCase, shop } = scene;
+  const { context, migrationCase, shop } = scene;
   const traffic = await startGatewayTraffic(scene);
   await waitForPrometheusSamples(shop);
   const run = await runPrintedWorkflow(
@@ -236,7 +236,7 @@ export const migrateSuite: E2eSuite = {
   name: 'migrate',
   title:
     'the cutover script migrates from Flagger and Argo Rollouts without losing requests, and the printed workflow runs',
-  alone: true,
+  runsAlone: true,
   components: ['rivals', 'meshes'],
   run: async (context) => {
     const cases = CASES.filter(({ name }) => context.only.length === 0 || context.only.includes(name));

@@ -25,7 +25,7 @@ export interface ProxyCase {
   readonly keys?: TlsKeyPair;
   readonly isTls?: boolean;
   /** Probe requests that are sent before, during and after the release. Their responses must stay the same. */
-  readonly questions: readonly ProbeRequest[];
+  readonly probes: readonly ProbeRequest[];
   /** True if a user is pinned to one stable pod, and must stay on it. */
   readonly keepsPod?: boolean;
   /** The path that the steady traffic requests. These requests are counted. Unset if the case has no steady traffic. */
@@ -35,5 +35,5 @@ export interface ProxyCase {
   /** True if a case with steady traffic also runs in the short form. */
   readonly isShort?: boolean;
   /** Matches the warning that announces a change that users will notice. */
-  readonly told?: RegExp;
+  readonly expectedWarning?: RegExp;
 }

@@ -30,7 +30,7 @@ const buildVirtualServerEntries = (route: object, changes: object = {}): readonl
   }),
 ];
 
-type F5CaseOptions = Pick<ProxyCase, 'name' | 'objects' | 'questions'> & Partial<ProxyCase>;
+type F5CaseOptions = Pick<ProxyCase, 'name' | 'objects' | 'probes'> & Partial<ProxyCase>;
 
 const buildF5Case = ({ name, ...rest }: F5CaseOptions): ProxyCase => ({
   program: 'nginx',
@@ -59,7 +59,7 @@ export const F5_PROXY_CASES: readonly ProxyCase[] = [
       { path: '/pay', action: buildProxyAction() },
       { keepalive: 16, 'connect-timeout': '2s' },
     ),
-    questions: [{ path: '/pay/a%20b?c=d%2Fe' }, { path: '/search' }, { path: '/pay', bytes: 900_000 }],
+    probes: [{ path: '/pay/a%20b?c=d%2Fe' }, { path: '/search' }, { path: '/pay', bytes: 900_000 }],
     path: '/pay',
     isShort: true,
   }),
@@ -74,28 +74,28 @@ export const F5_PROXY_CASES: readonly ProxyCase[] = [
         subroutes: [{ path: '/shop/pay', matches: HEADER_MATCHES, action: PASS_ACTION }],
       }),
     ],
-    questions: [{ path: '/shop/pay/a%20b' }, { path: '/shop/pay', headers: { 'x-shop': 'one' } }],
+    probes: [{ path: '/shop/pay/a%20b' }, { path: '/shop/pay', headers: { 'x-shop': 'one' } }],
     path: '/shop/pay',
   }),
   buildF5Case({
     name: 'a rewritePath for a prefix',
     objects: buildVirtualServerEntries({ path: '/pay', action: buildProxyAction('/v2') }),
-    questions: [{ path: '/pay/a?b=c' }, { path: '/pay/a%20b' }],
+    probes: [{ path: '/pay/a?b=c' }, { path: '/pay/a%20b' }],
   }),
   buildF5Case({
     name: 'a rewritePath for an exact path',
     objects: buildVirtualServerEntries({ path: '= /pay', action: buildProxyAction('/v2') }),
-    questions: [{ path: '/pay' }],
+    probes: [{ path: '/pay' }],
   }),
   buildF5Case({
     name: 'a fixed rewritePath for a regular expression',
     objects: buildVirtualServerEntries({ path: '~ ^/pay/[a-z]+$', action: buildProxyAction('/v2/pay') }),
-    questions: [{ path: '/pay/now?b=c' }],
+    probes: [{ path: '/pay/now?b=c' }],
   }),
   buildF5Case({
     name: 'lb-method ip_hash',
     objects: buildVirtualServerEntries({ path: '/pay', action: PASS_ACTION }, { 'lb-method': 'ip_hash' }),
-    questions: [{ path: '/pay' }, { path: '/pay/now' }],
+    probes: [{ path: '/pay' }, { path: '/pay/now' }],
     keepsPod: true,
   }),
 ];
@@ -108,23 +108,23 @@ export const F5_SPLIT_SENSITIVE_CASES: readonly ProxyCase[] = [
   buildF5Case({
     name: 'bodies of more than 1 MB',
     objects: buildVirtualServerEntries({ path: '/pay', action: PASS_ACTION }, { 'client-max-body-size': '8m' }),
-    questions: [{ path: '/pay', bytes: 3_000_000 }],
+    probes: [{ path: '/pay', bytes: 3_000_000 }],
   }),
   buildF5Case({
     name: 'a regular expression with braces',
     objects: buildVirtualServerEntries({ path: '~ ^/pay/[0-9]{3}$', action: PASS_ACTION }),
-    questions: [{ path: '/pay/123' }],
+    probes: [{ path: '/pay/123' }],
   }),
   buildF5Case({
     name: 'a route that ends in /',
-    told: /NGINX no longer redirects/,
+    expectedWarning: /NGINX no longer redirects/,
     objects: buildVirtualServerEntries({ path: '/pay/', action: PASS_ACTION }),
-    questions: [{ path: '/pay' }, { path: '/pay/now' }],
+    probes: [{ path: '/pay' }, { path: '/pay/now' }],
   }),
   buildF5Case({
     name: 'lb-method hash $uri',
     objects: buildVirtualServerEntries({ path: '/pay', action: PASS_ACTION }, { 'lb-method': 'hash $uri consistent' }),
-    questions: Array.from({ length: 16 }, (_, index) => ({ path: `/pay/${index}` })),
+    probes: Array.from({ length: 16 }, (_, index) => ({ path: `/pay/${index}` })),
     keepsPod: true,
   }),
   buildF5Case({
@@ -134,6 +134,6 @@ export const F5_SPLIT_SENSITIVE_CASES: readonly ProxyCase[] = [
       action: PASS_ACTION,
       'location-snippets': 'rewrite ^/pay/(.*)$ /v2/$1 break;',
     }),
-    questions: [{ path: '/pay/now' }],
+    probes: [{ path: '/pay/now' }],
   }),
 ];

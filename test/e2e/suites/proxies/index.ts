@@ -38,7 +38,7 @@ const compareTrafficShares = (proxyCase: ProxyCase, { steps }: ProxyCaseResult):
   steps.flatMap((step) =>
     Object.entries(computeExpectedShares(proxyCase, step)).map(([service, expected]) => {
       const actual = measureServiceShare(step, service);
-      const text = `${step.what} ${service} has ${formatSharePercent(actual.share)} of ${actual.requests}`;
+      const text = `${step.description} ${service} has ${formatSharePercent(actual.share)} of ${actual.requests}`;
       return { text, error: Math.abs(actual.share - expected), isGood: isShareWithinTolerance(actual, expected) };
     }),
   );
@@ -58,7 +58,7 @@ const listFailedResponses = (answers: readonly SteadyResponse[]): readonly Stead
 
 /** Returns whether pre-flight rejected the release, warned about it, or accepted it. */
 const classifyPreflightResult = (
-  { told: warningPattern }: ProxyCase,
+  { expectedWarning: warningPattern }: ProxyCase,
   { findings }: ProxyCaseResult,
 ): 'rejected' | 'accepted with a warning' | 'accepted' => {
   if (findings.some(({ severity }) => severity === 'error')) return 'rejected';
@@ -135,7 +135,7 @@ export const runProxiesSuite = async (context: Pick<SuiteContext, 'claims' | 'fu
 export const proxiesSuite: E2eSuite = {
   name: 'proxies',
   title: 'tests routers whose controller cannot run here against their real proxy, configured as the controller would',
-  alone: false,
+  runsAlone: false,
   components: ['proxies'],
   run: runProxiesSuite,
 };

@@ -28,7 +28,7 @@ const CASE_OPTIONS: readonly OpenShiftCaseOptions[] = [
     name: 'a Route with rewrite-target',
     annotations: { ...NO_COOKIES, [`${ANNOTATION_PREFIX}/rewrite-target`]: '/v2' },
     spec: { path: '/pay' },
-    questions: [{ path: '/pay/a%20b?c=d%2Fe' }, { path: '/pay', bytes: 3_000_000 }],
+    probes: [{ path: '/pay/a%20b?c=d%2Fe' }, { path: '/pay', bytes: 3_000_000 }],
     path: '/pay',
     isShort: true,
   },
@@ -60,9 +60,9 @@ const CASE_OPTIONS: readonly OpenShiftCaseOptions[] = [
   {
     name: 'passthrough',
     tls: { termination: 'passthrough' },
-    questions: Array.from({ length: 4 }, () => ({ path: '/' })),
+    probes: Array.from({ length: 4 }, () => ({ path: '/' })),
     keepsPod: true,
-    told: /Stable's clients change pods too/,
+    expectedWarning: /Stable's clients change pods too/,
   },
 ];
 
@@ -98,7 +98,7 @@ export const buildOpenShiftProxyCases = (routerKeys: TlsKeyPair, podKeys: TlsKey
         defaultCa: podKeys.cert,
       });
     },
-    questions: [{ path: '/' }],
+    probes: [{ path: '/' }],
     isTls: options.tls !== undefined,
     ...(['reencrypt', 'passthrough'].includes(options.tls?.termination ?? '') && { keys: podKeys }),
     ...options,

@@ -13,7 +13,7 @@ import {
 type Observation = Readonly<Record<string, unknown>>;
 
 export interface ProbeResults {
-  readonly sights: readonly Observation[];
+  readonly observations: readonly Observation[];
   /** The cookies that each probe request sends from then on. */
   readonly cookies: readonly string[];
 }
@@ -77,20 +77,20 @@ const withCookie = (probe: ProbeRequest, cookie: string | undefined): ProbeReque
 /** Sends all of a case's probe requests. A user who must stay on one pod sends the cookies of the first response. */
 export const runProbeRequests = async (
   address: ProxyAddress,
-  { questions, keepsPod = false }: ProxyCase,
+  { probes, keepsPod = false }: ProxyCase,
   canaryWeight: number,
   baseline: ProbeResults | null,
 ): Promise<ProbeResults> => {
   const observations: Observation[] = [];
   const cookies: string[] = [];
-  for (const [index, probe] of questions.entries()) {
+  for (const [index, probe] of probes.entries()) {
     const cookie =
       baseline?.cookies[index] ?? (keepsPod ? buildCookieHeader(await probeStable(address, probe, canaryWeight)) : '');
     const reply = await probeStable(address, withCookie(probe, cookie), canaryWeight);
     cookies.push(cookie);
     observations.push(toObservation(reply, keepsPod && canaryWeight < 1));
   }
-  return { sights: observations, cookies };
+  return { observations, cookies };
 };
 
 const formatTruncatedJson = (value: unknown): string => {
@@ -111,8 +111,8 @@ const describeChangedValues = (before: unknown, current: unknown): string => {
 };
 
 export const listProbeDifferences = (baseline: ProbeResults, current: ProbeResults): readonly string[] =>
-  current.sights.flatMap((observation, index) => {
-    const before = baseline.sights[index] ?? {};
+  current.observations.flatMap((observation, index) => {
+    const before = baseline.observations[index] ?? {};
     const changed = Object.keys(observation).filter((name) => !isDeepStrictEqual(observation[name], before[name]));
     // Only the first difference is reported. If the status changed, the others mean nothing.
     const [firstChanged = ''] = changed;

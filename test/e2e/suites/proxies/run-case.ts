@@ -7,7 +7,7 @@ import { type RunningProxy, startProxyProgram } from './programs.ts';
 import { type ProxyAddress, type SteadyClients, type SteadyResponse, startSteadyClients } from './users.ts';
 
 export interface ProxyStepTraffic {
-  readonly what: string;
+  readonly description: string;
   /** The canary's weight, from 0 to 1. */
   readonly canary: number;
   readonly answers: readonly SteadyResponse[];
@@ -34,24 +34,24 @@ const collectResponseSample = async (users: SteadyClients, requests: number): Pr
 
 interface ProxyScene {
   /** The proxy case that is being run. */
-  readonly one: ProxyCase;
+  readonly proxyCase: ProxyCase;
   readonly pods: EchoPods;
   readonly proxy: RunningProxy;
-  readonly door: ProxyAddress;
+  readonly address: ProxyAddress;
 }
 
 /** Loads one stage's configuration into the proxy. Returns the proxy's error, or null if it was accepted. */
 const loadStageConfig = (
-  { one: proxyCase, pods, proxy, door }: ProxyScene,
+  { proxyCase, pods, proxy, address }: ProxyScene,
   { objects }: RouteStage,
-): Promise<string | null> => proxy.load(proxyCase.render(objects, pods, door.port, proxy.folder));
+): Promise<string | null> => proxy.load(proxyCase.render(objects, pods, address.port, proxy.folder));
 
 const runReleaseStages = async (
   scene: ProxyScene,
   stages: readonly RouteStage[],
   requests: number,
 ): Promise<Omit<ProxyCaseResult, 'findings'>> => {
-  const { one: proxyCase, door } = scene;
+  const { proxyCase, address } = scene;
   const steps: ProxyStepTraffic[] = [];
   const changes: string[] = [];
   let baseline: ProbeResults | null = null;
@@ -59,15 +59,15 @@ const runReleaseStages = async (
   for (const stage of stages) {
     const configError = await loadStageConfig(scene, stage);
     if (configError !== null)
-      changes.push(`${stage.what}: ${proxyCase.program} rejects the configuration: ${configError}`);
-    users ??= proxyCase.path === undefined ? null : startSteadyClients(door, proxyCase.path);
-    const probeResults: ProbeResults = await runProbeRequests(door, proxyCase, stage.canary, baseline);
+      changes.push(`${stage.description}: ${proxyCase.program} rejects the configuration: ${configError}`);
+    users ??= proxyCase.path === undefined ? null : startSteadyClients(address, proxyCase.path);
+    const probeResults: ProbeResults = await runProbeRequests(address, proxyCase, stage.canary, baseline);
     baseline ??= probeResults;
-    changes.push(...listProbeDifferences(baseline, probeResults).map((text) => `${stage.what}: ${text}`));
+    changes.push(...listProbeDifferences(baseline, probeResults).map((text) => `${stage.description}: ${text}`));
     const isSplit = stage.canary > 0 && stage.canary < 1;
     if (users !== null)
       steps.push({
-        what: stage.what,
+        description: stage.description,
         canary: stage.canary,
         answers: await collectResponseSample(users, isSplit ? requests : requests / 5),
       });
@@ -86,7 +86,7 @@ export const runProxyCase = async (proxyCase: ProxyCase, requests: number): Prom
   const proxy = startProxyProgram(proxyCase.program);
   const address = { port: await findFreeLoopbackPort(), host: PROXY_HOST, isTls: proxyCase.isTls ?? false };
   try {
-    return { findings, ...(await runReleaseStages({ one: proxyCase, pods, proxy, door: address }, stages, requests)) };
+    return { findings, ...(await runReleaseStages({ proxyCase, pods, proxy, address }, stages, requests)) };
   } finally {
     await proxy.stop();
     pods.end();

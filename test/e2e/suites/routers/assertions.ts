@@ -102,7 +102,7 @@ export const expectRouterObjectsRestored = async (
   opened: OpenedRouterCase,
   isPromoted: boolean,
 ): Promise<void> => {
-  const { one: routerCase, shop, before } = opened;
+  const { routerCase, shop, before } = opened;
   for (const object of routerCase.objects(shop.namespace)) {
     if (isPromoted && object.kind === 'Deployment' && object.metadata.name === 'checkout') continue;
     await expectObjectUnchanged(context, shop, before, `${getQualifiedKindName(object)}/${object.metadata.name}`);

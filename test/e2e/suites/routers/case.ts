@@ -50,7 +50,7 @@ export interface RouterCase {
    * Returns the status that the router's controller would write for an object, or null for none. Set only if that
    * controller does not run on the stack.
    */
-  readonly plays?: (object: KubeObject) => Json | null;
+  readonly mockStatus?: (object: KubeObject) => Json | null;
   /**
    * The short form releases one case for each data plane, and plans one for each official schema. If unset, it skips
    * the case.

@@ -79,8 +79,8 @@ const runRouterCase = async (context: SuiteContext, routerCase: RouterCase): Pro
   );
   const { failed, figures } = tally;
   return {
-    rungs: listVerificationLevels(run?.result),
-    isPlayed: routerCase.plays !== undefined,
+    verificationLevels: listVerificationLevels(run?.result),
+    isStatusMocked: routerCase.mockStatus !== undefined,
     hasUsers: routerCase.plane !== undefined && shouldReleaseCase(context, routerCase),
     figures,
     failed,
@@ -133,7 +133,7 @@ const expectRowsMatchCases = ({ claims, only }: SuiteContext): void => {
 export const routersSuite: E2eSuite = {
   name: 'routers',
   title: 'every router works with its schema on a real API server, and with a real data plane if the stack has one',
-  alone: 'full',
+  runsAlone: 'full',
   releases: MAX_RELEASES_UNDER_LOAD,
   components: ['meshes', 'routers'],
   run: async (context) => {

@@ -9,11 +9,11 @@ const CONTROLLER_DELAY_MS = 150;
 
 export interface MockRouterController {
   /** Returns the number of statuses written, and the errors of those that failed. */
-  played(): { readonly written: number; readonly refused: readonly string[] };
+  statusWrites(): { readonly written: number; readonly refused: readonly string[] };
   stop(): void;
 }
 
-const NOOP_CONTROLLER: MockRouterController = { played: () => ({ written: 0, refused: [] }), stop: () => {} };
+const NOOP_CONTROLLER: MockRouterController = { statusWrites: () => ({ written: 0, refused: [] }), stop: () => {} };
 
 /**
  * Writes the status that the router's controller would write, once for each generation of an object. Does nothing if
@@ -21,7 +21,7 @@ const NOOP_CONTROLLER: MockRouterController = { played: () => ({ written: 0, ref
  */
 export const startMockRouterController = async (
   kube: E2eKubeClient,
-  { plays: buildStatus, watched }: RouterCase,
+  { mockStatus: buildStatus, watched }: RouterCase,
   namespace: string,
 ): Promise<MockRouterController> => {
   if (buildStatus === undefined) return NOOP_CONTROLLER;
@@ -49,7 +49,7 @@ export const startMockRouterController = async (
     watched.map((kind) => kube.watch(getCollectionPath(kind, namespace), null, onObject(kind))),
   );
   return {
-    played: () => ({ written, refused }),
+    statusWrites: () => ({ written, refused }),
     stop: () => {
       for (const stop of stops) stop();
     },

@@ -11,7 +11,7 @@ import { type MockRouterController, startMockRouterController } from './mock-con
 /** A router case's shop, with its objects as they were before the release. */
 export interface OpenedRouterCase {
   /** The router case that the shop belongs to. */
-  readonly one: RouterCase;
+  readonly routerCase: RouterCase;
   readonly shop: E2eShop;
   readonly before: NamespaceSnapshot;
 }

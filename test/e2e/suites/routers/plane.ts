@@ -53,7 +53,7 @@ const buildDataPlaneInputs = (
   { metrics }: RouterDataPlane,
   version: string,
 ): ActionInputs => ({
-  ...buildRouterCaseInputs(opened.one, opened.shop, version),
+  ...buildRouterCaseInputs(opened.routerCase, opened.shop, version),
   ...(metrics === undefined ? {} : { metrics }),
   drain: '2s',
 });
@@ -83,11 +83,11 @@ const runGoodDataPlaneRelease = (
   opened: OpenedRouterCase,
   plane: RouterDataPlane,
 ): Promise<ActionRun> =>
-  runWithSplitJournal(context, opened.one, opened.shop.namespace, async (journal) => {
+  runWithSplitJournal(context, opened.routerCase, opened.shop.namespace, async (journal) => {
     const requestedWeights = WEIGHTS[context.full ? 'full' : 'short'];
     const traffic = await startDataPlaneTraffic(context, plane, opened.shop.namespace);
     const inputs = { ...buildDataPlaneInputs(opened, plane, GOOD_VERSION), weights: requestedWeights.join(', ') };
-    const run = await runActionOnStack(context, { ...inputs, ...opened.one.inputs });
+    const run = await runActionOnStack(context, { ...inputs, ...opened.routerCase.inputs });
     const report = await traffic.end();
     const weights = requestedWeights.map((weight) => weight / 100);
     expectRunStatus(context, run, 'promoted', 'completed', 0);
@@ -95,12 +95,12 @@ const runGoodDataPlaneRelease = (
     expectNoLostRequests(context, report);
     expectTrafficSplits(
       context,
-      clipWeightSpansAtWrites(context, opened.shop.user, opened.one.watched, journal.held()),
+      clipWeightSpansAtWrites(context, opened.shop.user, opened.routerCase.watched, journal.held()),
       checkAndExcludeOtherBackend(context, plane, traffic.answers),
       GOOD_VERSION,
       plane.expressed?.(weights) ?? weights,
     );
-    if (opened.one.unit !== 'pods') expectAtomicWeightChanges(context, journal, weights);
+    if (opened.routerCase.unit !== 'pods') expectAtomicWeightChanges(context, journal, weights);
     await expectStablePromoted(context, opened, STABLE_NAME, buildImageRef(STABLE_NAME, GOOD_VERSION));
     return run;
   });
@@ -111,7 +111,7 @@ const runBadDataPlaneRelease = (
   opened: OpenedRouterCase,
   plane: RouterDataPlane,
 ): Promise<void> =>
-  runWithSplitJournal(context, opened.one, opened.shop.namespace, async () => {
+  runWithSplitJournal(context, opened.routerCase, opened.shop.namespace, async () => {
     const traffic = await startDataPlaneTraffic(context, plane, opened.shop.namespace);
     const inputs = { ...buildDataPlaneInputs(opened, plane, BAD_VERSION), weights: '20, 50', interval: '30s' };
     const run = await runActionOnStack(context, inputs);
@@ -133,7 +133,7 @@ export const runDataPlaneCase = async (
   namespace: string,
 ): Promise<ActionRun> => {
   const shop = await deployRouterCase(context, routerCase, namespace);
-  const opened = { one: routerCase, shop, before: await snapshotRouterCase(context, routerCase, shop) };
+  const opened = { routerCase, shop, before: await snapshotRouterCase(context, routerCase, shop) };
   const run = await runGoodDataPlaneRelease(context, opened, plane);
   if (!isRunPromoted(run)) return run;
   await expectRouterObjectsRestored(context, opened, true);

@@ -28,7 +28,7 @@ const openRouterCase = async (
   namespace: string,
 ): Promise<OpenedRouterCase> => {
   const shop = await deployRouterCase(context, routerCase, namespace);
-  return { one: routerCase, shop, before: await snapshotRouterCase(context, routerCase, shop) };
+  return { routerCase, shop, before: await snapshotRouterCase(context, routerCase, shop) };
 };
 
 /** These cases have no traffic, so the release has no metrics. It waits only for a mocked status. */
@@ -61,8 +61,8 @@ const runReleaseWithoutTraffic = (
       journal,
       weights.map((weight) => weight / 100),
     );
-    const { written, refused } = mockController.played();
-    if (routerCase.plays !== undefined)
+    const { written, refused } = mockController.statusWrites();
+    if (routerCase.mockStatus !== undefined)
       context.claims.claim(
         "the API server accepts the mock controller's status updates",
         refused.length === 0 && written > 0,
@@ -142,7 +142,7 @@ export const runPlannedRouterCase = async (
 };
 
 const runPromotionAndExpectRestored = async (context: SuiteContext, opened: OpenedRouterCase): Promise<ActionRun> => {
-  const run = await runReleaseWithoutTraffic(context, opened.one, opened, WEIGHTS);
+  const run = await runReleaseWithoutTraffic(context, opened.routerCase, opened, WEIGHTS);
   if (!isRunPromoted(run)) return run;
   await expectStablePromoted(context, opened, STABLE_NAME, buildImageRef(STABLE_NAME, '2.0'));
   await expectRouterObjectsRestored(context, opened, true);
@@ -150,8 +150,8 @@ const runPromotionAndExpectRestored = async (context: SuiteContext, opened: Open
 };
 
 const runAbortAndExpectRestored = async (context: SuiteContext, opened: OpenedRouterCase): Promise<ActionRun> => {
-  const reopened = { ...opened, before: await snapshotRouterCase(context, opened.one, opened.shop) };
-  const run = await runAbortedRelease(context, reopened.one, reopened, 20);
+  const reopened = { ...opened, before: await snapshotRouterCase(context, opened.routerCase, opened.shop) };
+  const run = await runAbortedRelease(context, reopened.routerCase, reopened, 20);
   await expectRouterObjectsRestored(context, reopened, false);
   expectStrictlyValidatedWrites(context, reopened);
   return run;

@@ -7,9 +7,9 @@ import type { RouterRow } from './rows.ts';
 /** A router case's results, for its row of the table. */
 export interface RouterCaseResult {
   /** The verification levels of the report's steps, such as `V1`. */
-  readonly rungs: readonly string[];
+  readonly verificationLevels: readonly string[];
   /** True if a mock wrote the controller's status. */
-  readonly isPlayed: boolean;
+  readonly isStatusMocked: boolean;
   /** True if real requests went through the router's data plane. */
   readonly hasUsers: boolean;
   readonly figures: readonly Measurement[];
@@ -43,10 +43,10 @@ const formatShareErrorCell = (figures: readonly Measurement[]): string => {
   return errors.length === 0 ? '' : `${formatSharePercent(Math.max(...errors)).replace(' %', '')} points`;
 };
 
-const formatVerificationCell = ({ rungs, isPlayed, failed }: RouterCaseResult): string =>
+const formatVerificationCell = ({ verificationLevels, isStatusMocked, failed }: RouterCaseResult): string =>
   [
-    rungs.length === 0 && failed === 0 ? 'planned only' : rungs.join(', '),
-    isPlayed ? '(mocked status)' : '',
+    verificationLevels.length === 0 && failed === 0 ? 'planned only' : verificationLevels.join(', '),
+    isStatusMocked ? '(mocked status)' : '',
     failed === 0 ? '' : `${failed} ASSERTIONS FAILED`,
   ]
     .filter((text) => text !== '')

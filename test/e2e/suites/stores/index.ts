@@ -13,7 +13,7 @@ export const storesSuite: E2eSuite = {
   name: 'stores',
   title:
     'analysis with VictoriaMetrics, Graphite, InfluxDB, moto or OpenSearch promotes a good release and rolls back bad ones',
-  alone: true,
+  runsAlone: true,
   components: ['stores'],
   run: async (context) => {
     const { only, claims } = context;

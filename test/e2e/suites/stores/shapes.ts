@@ -25,7 +25,7 @@ const INFLUX_FROM_WHERE = "FROM http WHERE namespace = '{{namespace}}' AND pod =
  */
 const REAL_PROVIDER_CASES: readonly (readonly [
   store: string,
-  says: string,
+  description: string,
   inputs: Readonly<Record<string, string>>,
   stable: RegExp,
 ])[] = [
@@ -112,9 +112,9 @@ export const runProviderConformance = async (provider: RealMetricsProvider, clai
       (error: unknown) => claim(`${provider.version} ${description}`, false, String(error)),
     );
   const shapes: Record<string, VendorRecording['shapes'][string][number][]> = {};
-  for (const { name, says, run } of VENDOR_CONFORMANCE_CASES.filter(({ trouble }) => trouble === undefined)) {
+  for (const { name, description, run } of VENDOR_CONFORMANCE_CASES.filter(({ trouble }) => trouble === undefined)) {
     shapes[name] = [];
-    await expectToPass(says, run(createVendorUnderTest(createBackend(`shape-${name}`, shapes[name]))));
+    await expectToPass(description, run(createVendorUnderTest(createBackend(`shape-${name}`, shapes[name]))));
   }
   for (const [, description, inputs, expected] of REAL_PROVIDER_CASES.filter(([name]) => name === provider.name))
     await expectToPass(

@@ -21,10 +21,10 @@ interface WaveCase {
   readonly workflow: 'waves' | 'in step';
   readonly version: string;
   /** Input overrides by region. Pods fail depending on their image tag, so a bad region gets its own tag. */
-  readonly odd: Readonly<Record<string, ActionInputs>>;
+  readonly inputsByRegion: Readonly<Record<string, ActionInputs>>;
   readonly jobs: Readonly<Record<string, readonly string[]>>;
   /** The expected icon of each row of the comment, followed by the state of the overall commit status. */
-  readonly signs: string;
+  readonly expectedIcons: string;
   readonly versions: readonly string[];
 }
 
@@ -33,30 +33,30 @@ const WAVE_CASES: readonly WaveCase[] = [
     title: 'a bad first region',
     workflow: 'waves',
     version: '2.0',
-    odd: { 'eu-west': { image: buildImageRef(APP_NAME, '2.0-bad'), interval: '60s' } },
+    inputsByRegion: { 'eu-west': { image: buildImageRef(APP_NAME, '2.0-bad'), interval: '60s' } },
     jobs: { first: ['rolled-back'], rest: [] },
-    signs: '🔴 ⚪ ⚪ failure',
+    expectedIcons: '🔴 ⚪ ⚪ failure',
     versions: ['1.0', '1.0', '1.0'],
   },
   {
     title: 'a bad region in the second wave',
     workflow: 'waves',
     version: '3.0',
-    odd: {
+    inputsByRegion: {
       'us-east': { image: buildImageRef(APP_NAME, '3.0-bad'), interval: '60s' },
       'ap-south': { interval: '120s' },
     },
     jobs: { first: ['promoted'], rest: ['rolled-back', 'aborted'] },
-    signs: '🟢 🔴 ⏹️ failure',
+    expectedIcons: '🟢 🔴 ⏹️ failure',
     versions: ['3.0', '1.0', '1.0'],
   },
   {
     title: 'all regions at the same time',
     workflow: 'in step',
     version: '4.0',
-    odd: {},
+    inputsByRegion: {},
     jobs: { canary: ['paused', 'paused', 'paused'], finish: ['promoted', 'promoted', 'promoted'], back: [] },
-    signs: '🟢 🟢 🟢 success',
+    expectedIcons: '🟢 🟢 🟢 success',
     versions: ['4.0', '4.0', '4.0'],
   },
 ];
@@ -85,7 +85,7 @@ const createRegionStepRunner =
       interval: '5s',
       drain: '3s',
     };
-    const inputs = { ...stepInputs, ...quickInputs, ...waveCase.odd[name], 'github-token': github.token };
+    const inputs = { ...stepInputs, ...quickInputs, ...waveCase.inputsByRegion[name], 'github-token': github.token };
     cancel.addEventListener('abort', () => void region.cancel(null));
     const jobResult = await region.run({ inputs, commit: getPullRequestOfCase(waveCase).headSha });
     claims.note(name, jobResult.outputs['reason'] ?? jobResult.tail);
@@ -114,7 +114,7 @@ const runWaveCase = async (
   const signs = comments.map((body) => [...(body.match(/(?<=^\| )[^|\s-]+/gm) ?? []), overallStatus?.state].join(' '));
   expectEqual('each job has the expected status', jobs, waveCase.jobs);
   expectEqual('one comment has a row for each cluster, and the overall commit status is the worst result', signs, [
-    waveCase.signs,
+    waveCase.expectedIcons,
   ]);
   expectEqual(
     'each cluster runs the expected version',
@@ -161,6 +161,6 @@ export const wavesSuite: E2eSuite = {
   name: 'waves',
   title:
     'the workflows in docs/guides/multiple-clusters.md share one comment across three clusters, and a bad region stops the rest',
-  alone: true,
+  runsAlone: true,
   run: runWavesSuite,
 };

@@ -44,7 +44,7 @@ export interface HelmApp {
   upgrade(args: string, inputs?: ActionInputs): Promise<ActionRun>;
   revisions(): Promise<readonly string[]>;
   /** Asserts that two values are equal as JSON. */
-  same(label: string, actual: unknown, expected: unknown): void;
+  expectEqual(label: string, actual: unknown, expected: unknown): void;
   /** `outcome` is the status and the reason code, such as `promoted, completed`. */
   expectOutcome(label: string, run: ActionRun, outcome: string): void;
 }
@@ -150,7 +150,7 @@ export const openHelmApp = async (context: SuiteContext, name: string, major: He
       (JSON.parse((await helm('history', 'shop', '-o', 'json')).output) as { status: string }[]).map(
         ({ status }) => status,
       ),
-    same: (label, actual, expected) => claim(label, JSON.stringify(actual) === JSON.stringify(expected), actual),
+    expectEqual: (label, actual, expected) => claim(label, JSON.stringify(actual) === JSON.stringify(expected), actual),
     expectOutcome: (label, run, outcome) => {
       const actual = `${run.outputs['status']}, ${run.outputs['reason-code']}`;
       claim(

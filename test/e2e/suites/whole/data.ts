@@ -16,13 +16,13 @@ const readDatabaseIdentity = async (app: HelmApp): Promise<readonly string[]> =>
 ];
 
 const expectDatabaseUnchanged = async (app: HelmApp, event: string, before: readonly string[]): Promise<void> => {
-  app.same(
+  app.expectEqual(
     `the database objects and the password are unchanged after ${event}`,
     await readDatabaseIdentity(app),
     before,
   );
   const policies = await app.field(DATABASE_OBJECTS, '.items[*].metadata.annotations.helm\\.sh/resource-policy');
-  app.same(`no \`helm.sh/resource-policy\` annotation from the action remains after ${event}`, policies, '');
+  app.expectEqual(`no \`helm.sh/resource-policy\` annotation from the action remains after ${event}`, policies, '');
 };
 
 const readDeploymentImage = (app: HelmApp, deployment = 'web'): Promise<string> =>
@@ -33,10 +33,14 @@ const runDatabaseSurvivesRollbackCase = async (app: HelmApp): Promise<void> => {
   const badRun = await app.upgrade('--set tag=v2-never,database=true,jobHook=pre-upgrade', { 'ready-timeout': '15s' });
   app.expectOutcome('a bad release with a new database', badRun, 'rolled-back, canary-not-ready');
   const database = await readDatabaseIdentity(app);
-  app.same("the database's four objects are kept after the rollback", database[0]?.split(' ').length, 4);
+  app.expectEqual("the database's four objects are kept after the rollback", database[0]?.split(' ').length, 4);
   const [command = ''] = /kubectl delete --namespace .*/.exec(badRun.summary) ?? [];
   const removed = await app.kubectl([...command.split(' ').slice(1), '--dry-run=server', '-o', 'name']);
-  app.same("the report's `kubectl delete` command would delete the four objects", removed.trim().split('\n').length, 4);
+  app.expectEqual(
+    "the report's `kubectl delete` command would delete the four objects",
+    removed.trim().split('\n').length,
+    4,
+  );
 
   app.expectOutcome(
     'the next release',
@@ -44,10 +48,14 @@ const runDatabaseSurvivesRollbackCase = async (app: HelmApp): Promise<void> => {
     PROMOTED_OUTCOME,
   );
   await expectDatabaseUnchanged(app, 'the next release', database);
-  app.same('a Secret key that the next release dropped is removed', await app.field('secret/db', '.data.BROKEN'), '');
+  app.expectEqual(
+    'a Secret key that the next release dropped is removed',
+    await app.field('secret/db', '.data.BROKEN'),
+    '',
+  );
   const stored = await app.helm('get', 'manifest', 'shop');
-  app.same("Helm's stored manifest has the same password", stored.output.includes(database[2] ?? ''), true);
-  app.same(
+  app.expectEqual("Helm's stored manifest has the same password", stored.output.includes(database[2] ?? ''), true);
+  app.expectEqual(
     '`helm get hooks` still lists the migration hook',
     (await app.helm('get', 'hooks', 'shop')).output.includes('migrate'),
     true,
@@ -55,9 +63,9 @@ const runDatabaseSurvivesRollbackCase = async (app: HelmApp): Promise<void> => {
 
   const rollbackRun = await app.start({ command: 'rollback', helm: 'upgrade shop', 'skip-analysis': 'true' }).done;
   app.expectOutcome('`command: rollback`', rollbackRun, PROMOTED_OUTCOME);
-  app.same('stable has the first version again', await readDeploymentImage(app), 'registry.example/web:v1');
+  app.expectEqual('stable has the first version again', await readDeploymentImage(app), 'registry.example/web:v1');
   await expectDatabaseUnchanged(app, '`command: rollback`', database);
-  app.same(
+  app.expectEqual(
     'a plain `helm upgrade` adopts the database objects',
     (await app.helm('upgrade', 'shop', app.chart, '--set', 'tag=v4,database=true')).ok,
     true,
@@ -73,7 +81,7 @@ const killDuringHelm = async (app: HelmApp, args: string): Promise<readonly stri
   action.kill('SIGKILL');
   process.kill(Number(fs.readFileSync(join(app.folder, 'pid'), 'utf8')), 'SIGKILL');
   await action.done;
-  app.same('the kill leaves the Helm release in pending-upgrade', await app.revisions(), [
+  app.expectEqual('the kill leaves the Helm release in pending-upgrade', await app.revisions(), [
     'deployed',
     'pending-upgrade',
   ]);
@@ -87,7 +95,11 @@ const runKilledThenRerunCase = async (app: HelmApp): Promise<void> => {
   const database = await killDuringHelm(app, SLOW_RELEASE_ARGS);
   app.expectOutcome('the re-run', await app.upgrade(SLOW_RELEASE_ARGS), PROMOTED_OUTCOME);
   await expectDatabaseUnchanged(app, 'the re-run', database);
-  app.same('the interrupted revision is marked as failed', await app.revisions(), ['superseded', 'failed', 'deployed']);
+  app.expectEqual('the interrupted revision is marked as failed', await app.revisions(), [
+    'superseded',
+    'failed',
+    'deployed',
+  ]);
 };
 
 const runKilledThenSweptCase = async (app: HelmApp): Promise<void> => {
@@ -95,11 +107,11 @@ const runKilledThenSweptCase = async (app: HelmApp): Promise<void> => {
   const database = await killDuringHelm(app, SLOW_RELEASE_ARGS);
   await app.start({ command: 'sweep', deployment: '', weights: '', interval: '', drain: '' }).done;
   await expectDatabaseUnchanged(app, 'a sweep', database);
-  app.same('a sweep marks the pending revision as failed, without running Helm', await app.revisions(), [
+  app.expectEqual('a sweep marks the pending revision as failed, without running Helm', await app.revisions(), [
     'deployed',
     'failed',
   ]);
-  app.same(
+  app.expectEqual(
     'a plain `helm upgrade` works after the sweep',
     (await app.helm('upgrade', 'shop', app.chart, '--set', 'tag=v2,database=true')).ok,
     true,
@@ -116,7 +128,7 @@ const runHelmAtomicRollbackCase = async (app: HelmApp): Promise<void> => {
   const database = await readDatabaseIdentity(app);
   app.expectOutcome(`a release that ${flag} undoes`, await action.done, 'rolled-back, promote-failed');
   await expectDatabaseUnchanged(app, flag, database);
-  app.same('the worker that the upgrade created is deleted', await readDeploymentImage(app, 'worker'), '');
+  app.expectEqual('the worker that the upgrade created is deleted', await readDeploymentImage(app, 'worker'), '');
 };
 
 const runHooksKeepDataCase = async (app: HelmApp): Promise<void> => {
@@ -130,10 +142,14 @@ const runHooksKeepDataCase = async (app: HelmApp): Promise<void> => {
   const readData = (): Promise<string> => app.field(`tenants.${group}/acme pvc/backups`, '.items[*].metadata.uid');
   const before = await readData();
   app.expectOutcome('a release with hooks', await app.upgrade(`--set tag=v2,${values}`), PROMOTED_OUTCOME);
-  app.same('the custom resource and the PersistentVolumeClaim keep their UIDs', await readData(), before);
-  app.same('the CRD is updated in place', await app.field(`crd/tenants.${group}`, '.metadata.labels.version'), 'v2');
+  app.expectEqual('the custom resource and the PersistentVolumeClaim keep their UIDs', await readData(), before);
+  app.expectEqual(
+    'the CRD is updated in place',
+    await app.field(`crd/tenants.${group}`, '.metadata.labels.version'),
+    'v2',
+  );
   const hookEvents = 'events --field-selector involvedObject.name=migrate,reason=SuccessfulCreate';
-  app.same(
+  app.expectEqual(
     'a hook for two events runs twice',
     (await app.field(hookEvents, '.items[*].metadata.name')).split(' ').length,
     2,
@@ -145,7 +161,7 @@ const runHooksKeepDataCase = async (app: HelmApp): Promise<void> => {
   );
   const rollbackRun = await app.start({ command: 'rollback', helm: 'upgrade shop', 'skip-analysis': 'true' }).done;
   app.expectOutcome('a rollback to a revision with a PersistentVolumeClaim hook', rollbackRun, PROMOTED_OUTCOME);
-  app.same(
+  app.expectEqual(
     'the custom resource and the PersistentVolumeClaim keep their UIDs after the rollback',
     await readData(),
     before,
@@ -160,14 +176,14 @@ const runRollbackHooksCase = async (app: HelmApp): Promise<void> => {
   const flag = app.major === 3 ? '--atomic' : '--rollback-on-failure';
   const undoneRun = await app.upgrade(`--set tag=v2,worker=never ${flag} --timeout 15s`);
   app.expectOutcome(`a release that ${flag} undoes`, undoneRun, 'rolled-back, promote-failed');
-  app.same(`the hook's Secret keeps its UID after ${flag}`, await readSecret(), before);
+  app.expectEqual(`the hook's Secret keeps its UID after ${flag}`, await readSecret(), before);
 
   const goodRun = await app.upgrade(`--set tag=v3,jobHook=post-upgrade ${flag}`);
   app.expectOutcome('a good release', goodRun, PROMOTED_OUTCOME);
-  app.same("the good release's post-upgrade hook ran", await app.field('job/migrate', '.status.succeeded'), '1');
+  app.expectEqual("the good release's post-upgrade hook ran", await app.field('job/migrate', '.status.succeeded'), '1');
   const rollbackRun = await app.start({ command: 'rollback', helm: 'upgrade shop', 'skip-analysis': 'true' }).done;
   app.expectOutcome('`command: rollback`', rollbackRun, PROMOTED_OUTCOME);
-  app.same("the hook's Secret keeps its UID after `command: rollback`", await readSecret(), before);
+  app.expectEqual("the hook's Secret keeps its UID after `command: rollback`", await readSecret(), before);
 };
 
 const runPruneCase = async (app: HelmApp): Promise<void> => {
@@ -211,7 +227,11 @@ const runPruneCase = async (app: HelmApp): Promise<void> => {
     'configmap/old configmap/moved statefulset/db pvc/data-db-0',
     '.items[*].metadata.name',
   );
-  app.same('only the ConfigMap that still has the `prune` label is deleted', remainingNames, 'moved db data-db-0');
+  app.expectEqual(
+    'only the ConfigMap that still has the `prune` label is deleted',
+    remainingNames,
+    'moved db data-db-0',
+  );
 };
 
 const runConcurrentUpgradesCase = async (app: HelmApp): Promise<void> => {
@@ -219,12 +239,12 @@ const runConcurrentUpgradesCase = async (app: HelmApp): Promise<void> => {
   await app.route('cart');
   const args = '--set deployments={web,cart},tag=v2 --set flags=1';
   const runs = await Promise.all(['web', 'cart'].map((deployment) => app.upgrade(args, { deployment })));
-  app.same(
+  app.expectEqual(
     'of two concurrent runs on one Helm release, one promotes and the other finds nothing to change',
     runs.map(({ outputs }) => outputs['status']).toSorted(),
     ['promoted', 'unchanged'],
   );
-  app.same('the two runs create only one Helm revision', await app.revisions(), ['superseded', 'deployed']);
+  app.expectEqual('the two runs create only one Helm revision', await app.revisions(), ['superseded', 'deployed']);
 };
 
 export const DATA_SAFETY_CASES: readonly HelmCase[] = [

@@ -36,7 +36,7 @@ export const wholeReleaseSuite: E2eSuite = {
   name: 'whole',
   title:
     '`helm` and `apply` never delete data, write during a plan or leak secrets, and plain Helm still works afterwards',
-  alone: true,
+  runsAlone: true,
   needsHelm: true,
   run: async (context) => {
     const queue = HELM_CASES.flatMap((testCase) =>

@@ -109,7 +109,7 @@ const runGeneratedCommandLinesCase = async (app: HelmApp): Promise<void> => {
     flags.map(({ name }) => name),
   );
   const misread = flags.filter(({ name, takesValue }) => takesValue !== valueFlags.includes(name));
-  app.same(
+  app.expectEqual(
     `the action knows which of Helm's ${flags.length} flags take a value`,
     [flags.length > 50, misread],
     [true, []],
@@ -122,13 +122,13 @@ const runGeneratedCommandLinesCase = async (app: HelmApp): Promise<void> => {
   app.expectOutcome('a full `command: plan`', plan, 'planned, planned');
 
   const requests = readAuditEvents(stack.auditLog, app.user);
-  app.same(
+  app.expectEqual(
     `${rendered} of ${lines.length} Helm command lines render, with ${requests.length} API requests`,
     rendered > 10 && requests.length > rendered,
     true,
   );
-  app.same('the audit log has no write', selectWriteEvents(requests), []);
-  app.same('Helm has no new revision', await app.revisions(), ['deployed']);
+  app.expectEqual('the audit log has no write', selectWriteEvents(requests), []);
+  app.expectEqual('Helm has no new revision', await app.revisions(), ['deployed']);
 };
 
 const VALUES_FILES = {
@@ -168,7 +168,7 @@ const runValuesMatchHelmCase = async (app: HelmApp): Promise<void> => {
   for (const [index, line] of lines.entries()) {
     const plain = await app.helm('upgrade', 'shop', './chart', ...line.split(' '), '--dry-run=server', '-o', 'json');
     const expected = plain.ok ? (JSON.parse(plain.output) as { manifest: string }).manifest : plain.output;
-    app.same(`\`${line}\` renders as with plain Helm`, manifests[index] === expected, true);
+    app.expectEqual(`\`${line}\` renders as with plain Helm`, manifests[index] === expected, true);
   }
 };
 
@@ -197,9 +197,13 @@ const runChangingRepositoryCase = async (app: HelmApp): Promise<void> => {
   await publish('1.2.0', 'untested');
   app.expectOutcome('a release from a repository', await action.done, PROMOTED_OUTCOME);
   server.close();
-  app.same('each file is downloaded once', downloads.toSorted(), ['/index.yaml', '/shop-1.1.0.tgz', '/values.yaml']);
+  app.expectEqual('each file is downloaded once', downloads.toSorted(), [
+    '/index.yaml',
+    '/shop-1.1.0.tgz',
+    '/values.yaml',
+  ]);
   const promoted = [await app.field('configmap/from-1.2.0', '.kind'), await app.field('configmap/flags', '.data.SIZE')];
-  app.same('the analysed chart and values are promoted', promoted, ['', 'tested']);
+  app.expectEqual('the analysed chart and values are promoted', promoted, ['', 'tested']);
 };
 
 export const HELM_PLAN_CASES: readonly HelmCase[] = [

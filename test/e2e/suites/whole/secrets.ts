@@ -8,7 +8,7 @@ import type { HelmApp, HelmCase } from './app.ts';
 const PASSWORDS = ['Zq7madeUp41xVk9w', 'tuesday-walrus'] as const;
 
 interface ToolFailure {
-  readonly what: string;
+  readonly description: string;
   readonly inputs: ActionInputs;
   readonly files?: ActionInputs;
 }
@@ -18,39 +18,39 @@ const listToolFailures = ({ chart }: HelmApp, password: string): readonly ToolFa
   const kustomization = (text: string): ActionInputs => ({ 'k8s/kustomization.yaml': text });
   return [
     {
-      what: 'a values file that violates the schema',
+      description: 'a values file that violates the schema',
       inputs: upgrade('-f v.yaml'),
       files: { 'v.yaml': `pw: ${password}\n` },
     },
     {
-      what: 'a repository URL with a password',
+      description: 'a repository URL with a password',
       inputs: { helm: 'upgrade --install shop shop --repo "http://ci:$PW@127.0.0.1:1/charts"' },
     },
     {
-      what: 'a value that a template cannot use',
+      description: 'a value that a template cannot use',
       inputs: upgrade('-f v.yaml'),
       files: { 'v.yaml': `deployments: ${password}\n` },
     },
     {
-      what: 'a values file that is not YAML',
+      description: 'a values file that is not YAML',
       inputs: upgrade('-f v.yaml'),
       files: { 'v.yaml': `password: *${password}\n` },
     },
-    { what: '--set-file', inputs: upgrade('--set-file pw=pw.txt'), files: { 'pw.txt': password } },
-    { what: 'a comma in --set', inputs: upgrade('--set pw="x,$PW"') },
-    { what: 'broken --set-json', inputs: upgrade(`--set-json 'db={"password":"${password}"'`) },
-    { what: 'a values URL with a token', inputs: upgrade('-f "http://127.0.0.1:1/v.yaml?token=$PW"') },
+    { description: '--set-file', inputs: upgrade('--set-file pw=pw.txt'), files: { 'pw.txt': password } },
+    { description: 'a comma in --set', inputs: upgrade('--set pw="x,$PW"') },
+    { description: 'broken --set-json', inputs: upgrade(`--set-json 'db={"password":"${password}"'`) },
+    { description: 'a values URL with a token', inputs: upgrade('-f "http://127.0.0.1:1/v.yaml?token=$PW"') },
     {
-      what: 'a token in a chart URL',
+      description: 'a token in a chart URL',
       inputs: { helm: `upgrade --install shop http://127.0.0.1:1/shop.tgz?sig=${password}` },
     },
     {
-      what: 'a literal of a secretGenerator',
+      description: 'a literal of a secretGenerator',
       inputs: { apply: 'k8s' },
       files: kustomization(`secretGenerator: [{ name: s, literals: [${password}] }]\n`),
     },
     {
-      what: 'an inline patch',
+      description: 'an inline patch',
       inputs: { apply: 'k8s' },
       files: kustomization(
         `configMapGenerator: [{ name: c }]\npatches:\n  - patch: |\n      stringData:\n        pw: ${password}\n`,
@@ -66,7 +66,7 @@ const runToolErrorsCase = async (app: HelmApp): Promise<void> => {
     listToolFailures(app, password).map((failure) => ({ ...failure, password })),
   );
   // The short form runs each failure once, alternating between the passwords.
-  for (const { what, inputs, files = {}, password } of cases.filter(
+  for (const { description, inputs, files = {}, password } of cases.filter(
     (_, index) => full || index % 2 === app.major % 2,
   )) {
     const run = await app.start({ ...inputs, comment: 'true' }, { environment: { PW: password }, files }).done;
@@ -80,8 +80,8 @@ const runToolErrorsCase = async (app: HelmApp): Promise<void> => {
       `${log}${reports}`.includes(password),
       reports.includes(error.slice(0, 40)),
     ];
-    app.same(
-      `${what}: rejected, with the tool's error only in the log and no secret leaked (${error.slice(0, 200)})`,
+    app.expectEqual(
+      `${description}: rejected, with the tool's error only in the log and no secret leaked (${error.slice(0, 200)})`,
       actual,
       ['rejected', true, false, false],
     );

@@ -6,7 +6,7 @@ const readFieldManagers = (app: HelmApp): Promise<string> =>
 
 const expectPlainHelmUpgradeWorks = async (app: HelmApp, subject: string, size: string, tag: string): Promise<void> => {
   const { ok, output } = await app.helm('upgrade', 'shop', app.chart, '--set', `tag=${tag},flags=${size}`);
-  app.same(
+  app.expectEqual(
     `a plain \`helm upgrade\` changes ${subject}`,
     ok ? await app.field('configmap/flags', '.data.SIZE') : output,
     size,
@@ -16,7 +16,7 @@ const expectPlainHelmUpgradeWorks = async (app: HelmApp, subject: string, size: 
 const runNewObjectManagersCase = async (app: HelmApp): Promise<void> => {
   await app.install();
   app.expectOutcome('a release that adds a ConfigMap', await app.upgrade('--set tag=v2,flags=10'), PROMOTED_OUTCOME);
-  app.same("Helm is the new ConfigMap's only field manager", await readFieldManagers(app), 'helm');
+  app.expectEqual("Helm is the new ConfigMap's only field manager", await readFieldManagers(app), 'helm');
   await expectPlainHelmUpgradeWorks(app, 'the new ConfigMap', '20', 'v2');
 
   // Simulates version bbafa646 of the action, which created objects with its annotation and no field managers before
@@ -24,7 +24,7 @@ const runNewObjectManagersCase = async (app: HelmApp): Promise<void> => {
   await app.kubectl(['annotate', 'configmap/flags', 'canary-rollout.github.io/created-by=earlier']);
   await app.kubectl(['patch', 'configmap/flags', '--type=merge', '-p', '{"metadata":{"managedFields":[{}]}}']);
   await expectPlainHelmUpgradeWorks(app, 'nothing', '20', 'v2');
-  app.same(
+  app.expectEqual(
     'an object created by an earlier version of the action has a second field manager',
     await readFieldManagers(app),
     'helm before-first-apply',
@@ -53,14 +53,14 @@ const runFieldConflictCase = async (app: HelmApp): Promise<void> => {
     await app.upgrade('--set tag=v3 --force-conflicts'),
     PROMOTED_OUTCOME,
   );
-  app.same("Helm's history has a superseded revision that was never deployed", await app.revisions(), [
+  app.expectEqual("Helm's history has a superseded revision that was never deployed", await app.revisions(), [
     'superseded',
     'superseded',
     'failed',
     'deployed',
   ]);
   await app.start({ command: 'rollback', helm: 'upgrade shop', 'skip-analysis': 'true' }).done;
-  app.same(
+  app.expectEqual(
     '`command: rollback` skips the revision that was never deployed',
     await app.field('deployment/web', '..image'),
     'registry.example/web:v1',

@@ -13,8 +13,8 @@ import {
 
 for (const { name } of METRICS_VENDORS)
   describe(`vendor ${name} against its mock`, () => {
-    for (const { says, trouble, run } of VENDOR_CONFORMANCE_CASES)
-      test(says, () => run(createVendorUnderTest(createMockVendorBackend(name, trouble))));
+    for (const { description, trouble, run } of VENDOR_CONFORMANCE_CASES)
+      test(description, () => run(createVendorUnderTest(createMockVendorBackend(name, trouble))));
   });
 
 // To record these responses again, run `RECORD=1 npm run e2e -- stores --only shapes`.
@@ -23,7 +23,7 @@ for (const file of globSync(join(import.meta.dirname, 'recorded/*.json'))) {
   const { origin, shapes } = JSON.parse(readFileSync(file, 'utf8')) as VendorRecording;
   describe(`vendor ${name} against recorded responses`, () => {
     for (const testCase of VENDOR_CONFORMANCE_CASES.filter(({ trouble }) => trouble === undefined))
-      test(testCase.says, () => {
+      test(testCase.description, () => {
         const remainingResponses = [...(shapes[testCase.name] ?? [])];
         const answer: VendorBackend['answer'] = async (call) => {
           const response = remainingResponses.shift() ?? expect.fail('no further answer is recorded');

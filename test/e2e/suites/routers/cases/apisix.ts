@@ -71,7 +71,7 @@ export const apisixRouterCases: readonly RouterCase[] = [
     objects: (namespace) => [...buildRouterShopObjects(namespace), buildApisixRoute(namespace)],
     watched: ['ApisixRoute'],
     splits: readApisixSplits,
-    plays: (object) => ({
+    mockStatus: (object) => ({
       conditions: [
         {
           type: 'ResourcesAvailable',

@@ -84,7 +84,7 @@ export const appMeshRouterCases: readonly RouterCase[] = [
     ],
     watched: ['VirtualRouter'],
     splits: readAppMeshSplits,
-    plays: (object) => ({
+    mockStatus: (object) => ({
       observedGeneration: getNumberAtPath(object, 'metadata', 'generation'),
       conditions: [{ type: 'VirtualRouterActive', status: 'True', lastTransitionTime: '2026-01-01T00:00:00Z' }],
     }),

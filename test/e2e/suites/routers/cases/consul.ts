@@ -49,6 +49,6 @@ export const consulRouterCases: readonly RouterCase[] = [
     objects: (namespace) => [...buildRouterShopObjects(namespace), buildServiceSplitter(namespace)],
     watched: ['ServiceSplitter'],
     splits: readConsulSplits,
-    plays: () => SYNCED_STATUS,
+    mockStatus: () => SYNCED_STATUS,
   },
 ];

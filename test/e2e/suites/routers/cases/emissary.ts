@@ -58,6 +58,6 @@ export const emissaryRouterCases: readonly RouterCase[] = [
     ],
     watched: ['Mapping'],
     splits: readEmissarySplits,
-    plays: () => ({ state: 'Running' }),
+    mockStatus: () => ({ state: 'Running' }),
   },
 ];

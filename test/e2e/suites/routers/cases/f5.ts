@@ -112,7 +112,7 @@ export const f5RouterCases: readonly RouterCase[] = [
     objects: (namespace) => [...buildRouterShopObjects(namespace), buildVirtualServer(namespace)],
     watched: ['VirtualServer'],
     splits: createF5SplitReader('routes'),
-    plays: buildValidStatus,
+    mockStatus: buildValidStatus,
   },
   {
     name: 'virtualserverroute',
@@ -121,6 +121,6 @@ export const f5RouterCases: readonly RouterCase[] = [
     objects: (namespace) => [...buildRouterShopObjects(namespace), ...buildVirtualServerWithRoute(namespace)],
     watched: ['VirtualServerRoute'],
     splits: createF5SplitReader('subroutes'),
-    plays: buildValidStatus,
+    mockStatus: buildValidStatus,
   },
 ];

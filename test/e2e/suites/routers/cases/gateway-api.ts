@@ -237,6 +237,6 @@ export const gatewayApiRouterCases: readonly RouterCase[] = [
     objects: (namespace) => [...buildRouterShopObjects(namespace), buildLinkerdRoute(namespace)],
     watched: ['HTTPRoute.policy.linkerd.io'],
     splits: readGatewayRouteSplits,
-    plays: () => LINKERD_ACCEPTED_STATUS,
+    mockStatus: () => LINKERD_ACCEPTED_STATUS,
   },
 ];

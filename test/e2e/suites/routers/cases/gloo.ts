@@ -82,7 +82,7 @@ export const glooRouterCases: readonly RouterCase[] = [
     ],
     watched: ['RouteTable'],
     splits: createGlooSplitReader('routes'),
-    plays: buildAcceptedStatus,
+    mockStatus: buildAcceptedStatus,
   },
   {
     name: 'gloo-virtualservice',
@@ -100,6 +100,6 @@ export const glooRouterCases: readonly RouterCase[] = [
     ],
     watched: ['VirtualService.gateway.solo.io'],
     splits: createGlooSplitReader('virtualHost', 'routes'),
-    plays: buildAcceptedStatus,
+    mockStatus: buildAcceptedStatus,
   },
 ];

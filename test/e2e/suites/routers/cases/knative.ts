@@ -65,6 +65,6 @@ export const knativeRouterCases: readonly RouterCase[] = [
     ],
     watched: ['Service.serving.knative.dev', 'Revision'],
     splits: readKnativeSplits,
-    plays: buildReadyStatus,
+    mockStatus: buildReadyStatus,
   },
 ];

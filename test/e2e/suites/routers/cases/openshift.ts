@@ -59,7 +59,7 @@ export const openShiftRouterCases: readonly RouterCase[] = [
     watched: ['Route'],
     splits: readOpenShiftSplits,
     // The router's status, a RouteIngress, has no `observedGeneration`: https://docs.openshift.com
-    plays: (object) => ({
+    mockStatus: (object) => ({
       ingress: [
         {
           host: getStringAtPath(object, 'spec', 'host'),
