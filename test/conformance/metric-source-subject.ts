@@ -88,7 +88,7 @@ type ResponseCase = [name: string, scripted: ScriptedResponse, expected: string]
 export interface ProviderHarness {
   readonly signal: AbortSignal;
   /** Filters out the responses that this kind of metrics provider cannot receive. */
-  playable(rows: readonly ResponseCase[]): readonly ResponseCase[];
+  filterPossible(rows: readonly ResponseCase[]): readonly ResponseCase[];
   subject<Value>(
     script: (query: string, subject: () => ProviderFixture) => ScriptedResponse,
     act: (subject: ProviderFixture) => Promise<Value>,
@@ -108,7 +108,7 @@ export const createProviderHarness = (
   ): Promise<Value> => {
     let fixture: ProviderFixture | null = null;
     const getFixture = (): ProviderFixture => {
-      if (fixture === null) throw new Error('asked before it was started');
+      if (fixture === null) throw new Error('the fixture was used before it was started');
       return fixture;
     };
     fixture = await start((query) => script(query, getFixture));
@@ -144,6 +144,6 @@ export const createProviderHarness = (
     sampleOf: runSample,
     historyOf: runHistory,
     checkOf: runCheck,
-    playable: (rows) => rows.filter(([name]) => !impossibleResponses.includes(name)),
+    filterPossible: (rows) => rows.filter(([name]) => !impossibleResponses.includes(name)),
   };
 };

@@ -76,9 +76,13 @@ const runSuite = async (
     await suite.run(context);
   } catch (error) {
     const cause = error instanceof Error && error.cause ? ` (${error.cause})` : '';
-    claims.claim('it runs to its end', false, `${error instanceof Error ? error.stack : error}${cause}`);
+    claims.claim(
+      'the suite finishes without an exception',
+      false,
+      `${error instanceof Error ? error.stack : error}${cause}`,
+    );
   }
-  recorder.took(suite.name, (Date.now() - startedAt) / 1000);
+  recorder.recordDuration(suite.name, (Date.now() - startedAt) / 1000);
   for (const namespace of context.opened) await deleteCostlyObjects(context, namespace);
 };
 
@@ -91,7 +95,7 @@ const runSuitesOnStack = async ({ suites, full, seed, only }: Options): Promise<
   const recorder = createResultRecorder(console.log);
   const context = { stack, github, kube: createE2eKubeClient(stack.certificate, stack.token), seed, full, only };
   const run = (suite: E2eSuite): Promise<void> => runSuite(suite, context, recorder);
-  const isAlone = ({ alone }: E2eSuite): boolean => (alone === 'full' ? full : alone);
+  const isAlone = ({ runsAlone }: E2eSuite): boolean => (runsAlone === 'full' ? full : runsAlone);
   const parallelSuites = suites.filter((suite) => !isAlone(suite));
   await runSuitesInParallel(parallelSuites, MAX_CONCURRENT_RELEASES[full ? 'full' : 'short'], run);
   for (const suite of suites.filter(isAlone)) await run(suite);
@@ -104,12 +108,15 @@ const runSuitesOnStack = async ({ suites, full, seed, only }: Options): Promise<
       exitedProcesses.join(', ') || stack.processes.memory(),
     );
   const { user, system } = process.cpuUsage();
-  const times = { ...stack.processes.processorTime(), 'users and claims': Math.round((user + system) / 1e6) };
-  recorder.of('stack').note('processor time, s', times);
+  const times = {
+    ...stack.processes.processorTime(),
+    'load generator and assertions': Math.round((user + system) / 1e6),
+  };
+  recorder.of('stack').note('CPU seconds', times);
   const keepLogs = recorder.failed() > 0;
   await stack.stop({ keepLogs });
   github.stop();
-  console.log(`\n${formatSuiteSummaryTable(recorder.accounts())}\n`);
+  console.log(`\n${formatSuiteSummaryTable(recorder.results())}\n`);
   if (keepLogs) console.log(`      logs of the stack: ${stack.folders.run}/logs`);
   console.log(`${recorder.passed()} passed, ${recorder.failed()} failed in ${formatElapsedSeconds(startedAt)}`);
   process.exit(recorder.failed() === 0 ? 0 : 1); // Watches and keep-alive connections would keep the process alive.

@@ -9,7 +9,7 @@ import { getRunStatusOutput, listWeightChanges } from './trace-queries.ts';
 /** The result of running a schedule, with the invariants that it violated. */
 export interface ScheduleResult {
   readonly schedule: Schedule;
-  readonly broken: readonly InvariantViolation[];
+  readonly violations: readonly InvariantViolation[];
   /** A hash of the whole trace, which is always the same for the same schedule. */
   readonly hash: string;
   readonly ended: string;
@@ -25,7 +25,7 @@ const hashTrace = (trace: ScheduleTrace): string =>
 
 const describeRunOutcome = (run: RunRecord): string => {
   const interruption = run.interrupted === null ? '' : ` after a ${run.interrupted.how}`;
-  return `${run.name} (${run.command}) ${getRunStatusOutput(run) || 'said nothing'}${interruption}, ${run.outputs['reason-code'] ?? '-'}`;
+  return `${run.name} (${run.command}) ${getRunStatusOutput(run) || 'set no status'}${interruption}, ${run.outputs['reason-code'] ?? '-'}`;
 };
 
 const formatTimeline = (trace: ScheduleTrace): readonly string[] => {
@@ -33,9 +33,9 @@ const formatTimeline = (trace: ScheduleTrace): readonly string[] => {
   const formatTime = (ms: number): string => new Date(ms).toISOString().slice(11, 21);
   const weightChanges = listWeightChanges(trace).map(({ at: when, to, byHand }) => ({
     when,
-    text: `the canary has ${Math.round(to * 1000) / 10} %${byHand ? ', by hand' : ''}`,
+    text: `canary weight ${Math.round(to * 1000) / 10}%${byHand ? ', set externally' : ''}`,
   }));
-  const events = trace.happened.map(({ at: when, act }) => ({ when, text: JSON.stringify(act) }));
+  const events = trace.firedEvents.map(({ at: when, action }) => ({ when, text: JSON.stringify(action) }));
   const moments = [...trace.moments].map(([moment, when]) => ({ when, text: moment }));
   return [...moments, ...weightChanges, ...events]
     .sort((a, b) => a.when - b.when)
@@ -44,10 +44,10 @@ const formatTimeline = (trace: ScheduleTrace): readonly string[] => {
 
 export const runAndCheckSchedule = async (virtual: VirtualEnvironment, schedule: Schedule): Promise<ScheduleResult> => {
   const trace = await runSchedule(virtual, schedule);
-  const runs = [...trace.runs, ...trace.rescues];
+  const runs = [...trace.runs, ...trace.recoveryRuns];
   return {
     schedule,
-    broken: findInvariantViolations(trace),
+    violations: findInvariantViolations(trace),
     hash: hashTrace(trace),
     ended: runs.map(describeRunOutcome).join('; '),
     lines: [

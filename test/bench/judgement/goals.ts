@@ -90,7 +90,7 @@ export const evaluateBenchmarkGoals = (results: readonly CellResult[], isShort: 
     .map(([goal, limit, measurements]) => evaluateGoal(goal, limit, measurements, isShort));
 };
 
-const NOISES_WITH_GOALS = NOISE_MODELS.filter(({ isAsked }) => isAsked).map(({ name }) => name);
+const NOISES_WITH_GOALS = NOISE_MODELS.filter(({ hasGoal }) => hasGoal).map(({ name }) => name);
 
 const selectGoodResults = (results: readonly CellResult[], noise: string): readonly CellResult[] =>
   results.filter((result) => isGoodReleaseResult(result) && result.cell.noise === noise);
@@ -111,7 +111,7 @@ const buildFalsePositiveGoals = (results: readonly CellResult[]): readonly GoalR
 
 const MULTIPLIER_FAULTS = ['2x', '3x', '5x', '10x'] as const;
 
-const HARM_LIMIT_TEXT = "≤ 2.2 × Wald's floor + one tick";
+const HARM_LIMIT_TEXT = "≤ 2.2 × Wald's floor + one poll";
 
 const buildHarmGoals = (results: readonly CellResult[]): readonly GoalRow[] => {
   const measureHarm = (result: CellResult): CellMeasurement => {

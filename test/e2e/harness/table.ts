@@ -3,13 +3,13 @@ import { computeSampleMedian } from './statistics.ts';
 
 type MeasurementOfKind<Kind extends Measurement['kind']> = Extract<Measurement, { readonly kind: Kind }>;
 
-const HEADER = ['suite', 'claims', 'seconds', 'requests', 'lost', 'share off by', 'medians'] as const;
+const HEADER = ['suite', 'assertions', 'seconds', 'requests', 'lost', 'share error', 'medians'] as const;
 
 const formatMedianLatencies = (figures: readonly MeasurementOfKind<'latency'>[]): string => {
-  const names = [...new Set(figures.map(({ what }) => what))];
+  const names = [...new Set(figures.map(({ description }) => description))];
   return names
     .map((name) => {
-      const values = figures.filter(({ what }) => what === name).map(({ ms }) => ms);
+      const values = figures.filter(({ description }) => description === name).map(({ ms }) => ms);
       return `${name} ${Math.round(computeSampleMedian(values))} ms (${values.length})`;
     })
     .join(', ');

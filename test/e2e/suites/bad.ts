@@ -12,11 +12,11 @@ const MAX_ROLLBACK_LATENCY_MS = 2000;
 
 interface RollbackMeasurement {
   /** The time from the verdict until the API server received the write that returns traffic to stable. */
-  readonly wayBackMs: number;
+  readonly rollbackWriteMs: number;
   /** The time from the verdict until the last request that reached the canary was sent. */
-  readonly lastAnswerMs: number;
+  readonly lastCanaryRequestMs: number;
   /** The number of requests that the canary failed. */
-  readonly harmed: number;
+  readonly failedCanaryRequests: number;
 }
 
 /** Reads a time from the report as epoch ms. The report may hold a date string or a number. */
@@ -56,19 +56,23 @@ const runBadRelease = async (context: SuiteContext, namespace: string): Promise<
   const report = await testCase.traffic.end();
 
   expectRunStatus(context, run, 'rolled-back', 'metric-failed', 1);
-  claims.claim('the failed metric is named', run.outputs['failed-metric'] === 'errors', run.outputs['failed-metric']);
-  claims.claim('users are back on stable', run.outputs['final-weight'] === '0', run.outputs['final-weight']);
+  claims.claim(
+    'the failed-metric output names the metric',
+    run.outputs['failed-metric'] === 'errors',
+    run.outputs['failed-metric'],
+  );
+  claims.claim('the final-weight output is 0', run.outputs['final-weight'] === '0', run.outputs['final-weight']);
   const stableFailures = listLostRequestsSince(testCase.traffic.answers, run.startedAt, '2.0-bad20');
   const hasOnlyCanaryFailed = stableFailures.length === 0 && report.notSent === 0;
   claims.claim('only the canary failed requests', hasOnlyCanaryFailed, { ...report.versions, ...report.errorCodes });
-  const harmed = report.versions['2.0-bad20']?.non2xx ?? 0;
+  const failedCanaryRequests = report.versions['2.0-bad20']?.non2xx ?? 0;
   const reportedFailures = getNumberAtPath(run.result, 'harm', 'canaryFailures');
   // The counts must match exactly. A pod counts each request once, when it responds, and Prometheus scrapes it several
   // times before it is deleted.
   claims.claim(
-    'the report tells all the harm, and no more',
-    reportedFailures > 0 && reportedFailures === harmed,
-    `${reportedFailures} told, ${harmed} counted`,
+    "the report's count of failed canary requests equals the count that clients saw",
+    reportedFailures > 0 && reportedFailures === failedCanaryRequests,
+    `${reportedFailures} reported, ${failedCanaryRequests} seen by clients`,
   );
   await expectClusterRestored(context, testCase, ['HTTPRoute/checkout', 'Deployment/checkout', 'Service/checkout']);
 
@@ -76,47 +80,48 @@ const runBadRelease = async (context: SuiteContext, namespace: string): Promise<
   const rollbackWriteAt = findRollbackWriteTime(context, testCase.shop.user, verdictAt);
   const lastCanaryRequestAt = findLastRequestTime(testCase.traffic.answers, '2.0-bad20');
   const returnedAt = held.findLast(({ weight }) => weight > 0)?.to ?? 0;
-  claims.note(
-    'from the weight back at 0 to the last canary request',
-    `${Math.round(lastCanaryRequestAt - returnedAt)} ms`,
-  );
+  claims.note('time from weight 0 to the last canary request', `${Math.round(lastCanaryRequestAt - returnedAt)} ms`);
   const measurement = {
-    wayBackMs: Math.round(rollbackWriteAt - verdictAt),
-    lastAnswerMs: Math.round(lastCanaryRequestAt - verdictAt),
-    harmed,
+    rollbackWriteMs: Math.round(rollbackWriteAt - verdictAt),
+    lastCanaryRequestMs: Math.round(lastCanaryRequestAt - verdictAt),
+    failedCanaryRequests,
   };
   claims.figure({ kind: 'requests', sent: report.sent, lost: stableFailures.length + report.notSent });
-  claims.figure({ kind: 'latency', what: 'way back', ms: measurement.wayBackMs });
-  claims.figure({ kind: 'latency', what: 'traffic', ms: measurement.lastAnswerMs });
+  claims.figure({ kind: 'latency', description: 'verdict to rollback write', ms: measurement.rollbackWriteMs });
+  claims.figure({
+    kind: 'latency',
+    description: 'verdict to last canary request',
+    ms: measurement.lastCanaryRequestMs,
+  });
   return measurement;
 };
 
 export const badSuite: E2eSuite = {
   name: 'bad',
   title: 'a release that fails one request in five is rolled back within seconds',
-  alone: 'full',
+  runsAlone: 'full',
   run: async (context) => {
     const measurements: RollbackMeasurement[] = [];
     for (let attempt = 1; attempt <= (context.full ? 20 : 1); attempt += 1)
       measurements.push(await runBadRelease(context, `bad-${attempt}`));
 
     const { claims, full } = context;
-    claims.note('requests harmed', measurements.map(({ harmed }) => harmed).join(', '));
-    const rollbackLatencies = measurements.map(({ wayBackMs }) => wayBackMs);
-    const trafficLatencies = measurements.map(({ lastAnswerMs }) => lastAnswerMs);
     claims.note(
-      'from the verdict to the request that returns the traffic',
-      formatMedianAndRange(rollbackLatencies, 'ms'),
+      'failed canary requests in each release',
+      measurements.map(({ failedCanaryRequests }) => failedCanaryRequests).join(', '),
     );
-    claims.note('from the verdict to the last canary request', formatMedianAndRange(trafficLatencies, 'ms'));
+    const rollbackLatencies = measurements.map(({ rollbackWriteMs }) => rollbackWriteMs);
+    const trafficLatencies = measurements.map(({ lastCanaryRequestMs }) => lastCanaryRequestMs);
+    claims.note("time from the verdict to the rollback's route write", formatMedianAndRange(rollbackLatencies, 'ms'));
+    claims.note('time from the verdict to the last canary request', formatMedianAndRange(trafficLatencies, 'ms'));
     if (!full) return; // The short form has a single sample, which is too few for a median.
     claims.claim(
-      'the way back leaves within a second of the verdict',
+      `the median time from the verdict to the rollback's route write is at most ${MAX_ROLLBACK_LATENCY_MS} ms`,
       computeSampleMedian(rollbackLatencies) <= MAX_ROLLBACK_LATENCY_MS,
       formatMedianAndRange(rollbackLatencies, 'ms'),
     );
     claims.claim(
-      'so does the traffic',
+      `the median time from the verdict to the last canary request is at most ${MAX_ROLLBACK_LATENCY_MS} ms`,
       computeSampleMedian(trafficLatencies) <= MAX_ROLLBACK_LATENCY_MS,
       formatMedianAndRange(trafficLatencies, 'ms'),
     );

@@ -54,8 +54,8 @@ const SCENARIOS: Readonly<Record<string, CrashScenario>> = {
 };
 
 interface PlannedCrash {
-  readonly place: CrashSite;
-  readonly net: RecoveryMethod;
+  readonly site: CrashSite;
+  readonly recovery: RecoveryMethod;
 }
 
 const pickRoundRobin = (recoveries: readonly RecoveryMethod[], turn: number): readonly RecoveryMethod[] =>
@@ -70,11 +70,11 @@ const planGoodReleaseCrashes = (
   places: readonly CrashSite[],
   recoveries: readonly RecoveryMethod[],
 ): readonly PlannedCrash[] =>
-  places.flatMap((place, index) => {
-    const applicable = recoveries.filter((recovery) => recovery.covers(place));
-    const selected = place.crash.when === 'before' ? pickRoundRobin(applicable, index) : applicable;
+  places.flatMap((site, index) => {
+    const applicable = recoveries.filter((recovery) => recovery.covers(site));
+    const selected = site.crash.when === 'before' ? pickRoundRobin(applicable, index) : applicable;
     const extraRecoveries = index % 5 === 0 ? [recoveryByNewImage] : [];
-    return [...selected, ...extraRecoveries].map((net) => ({ place, net }));
+    return [...selected, ...extraRecoveries].map((recovery) => ({ site, recovery }));
   });
 
 /**
@@ -90,9 +90,9 @@ const planRollbackCrashes = (
     .filter(
       ({ name, crash: { when } }) => name.includes('rolling-back/') && (when !== 'before' || /way-back/.test(name)),
     )
-    .flatMap((place, index) => {
-      const applicable = recoveries.filter((net) => net.covers(place));
-      return pickRoundRobin(applicable, index + offset).map((net) => ({ place, net }));
+    .flatMap((site, index) => {
+      const applicable = recoveries.filter((recovery) => recovery.covers(site));
+      return pickRoundRobin(applicable, index + offset).map((recovery) => ({ site, recovery }));
     });
 
 const discoverCrashPoints = async (
@@ -103,7 +103,7 @@ const discoverCrashPoints = async (
   const { run, proxy } = await runUndisturbedScenario(context, `crash-${scenario.name}`, scenario);
   const actualStatus = run.outputs['status'];
   context.claims.claim(
-    `undisturbed, the ${scenario.name} release ends as ${status}`,
+    `without a crash, the ${scenario.name} release ends as ${status}`,
     actualStatus === status,
     actualStatus,
   );
@@ -124,8 +124,8 @@ const planFullFormCrashes = async (
     ...planRollbackCrashes(failing, recoveries, 0),
     ...planRollbackCrashes(cancelled, recoveries, 1),
   ];
-  const places = new Set(entries.map(({ place }) => place.name)).size;
-  context.claims.claim('there are at least 40 points', places >= 40, `${places} points, ${entries.length} cases`);
+  const places = new Set(entries.map(({ site }) => site.name)).size;
+  context.claims.claim('there are at least 40 crash points', places >= 40, `${places} points, ${entries.length} cases`);
   return entries;
 };
 
@@ -158,29 +158,31 @@ const planShortFormCrashes = (
   return [
     ...recoveries
       .filter((recovery) => recovery === recoveryByWatchdog)
-      .map((recovery) => ({ place: watchdogPoint, net: recovery })), // The watchdog's case starts first, because it takes the longest.
-    ...places.flatMap((place, index) => pickRoundRobin(otherRecoveries, first + index).map((net) => ({ place, net }))),
+      .map((recovery) => ({ site: watchdogPoint, recovery })), // The watchdog's case starts first, because it takes the longest.
+    ...places.flatMap((site, index) =>
+      pickRoundRobin(otherRecoveries, first + index).map((recovery) => ({ site, recovery })),
+    ),
   ];
 };
 
 const NEW_STABLE_IMAGE = buildImageRef('checkout', GOOD_RELEASE_SCENARIO.version);
 
 /** Returns the image that stable must run in the end, or null if either version is acceptable. */
-const getExpectedStableImage = ({ place, said }: CrashResult, { returns }: RecoveryMethod): string | null => {
-  if (place.scenario !== 'good') return null;
-  if (!returns) return /^(promoted|unchanged)/.test(said) ? null : OLD_VERSION_IMAGE;
-  if (place.isPastReturn === null) return null;
-  return place.isPastReturn ? NEW_STABLE_IMAGE : OLD_VERSION_IMAGE;
+const getExpectedStableImage = ({ site, outcome }: CrashResult, { mustRollBack }: RecoveryMethod): string | null => {
+  if (site.scenario !== 'good') return null;
+  if (!mustRollBack) return /^(promoted|unchanged)/.test(outcome) ? null : OLD_VERSION_IMAGE;
+  if (site.isPastPointOfNoReturn === null) return null;
+  return site.isPastPointOfNoReturn ? NEW_STABLE_IMAGE : OLD_VERSION_IMAGE;
 };
 
 /** Lists the problems in a crash's result. The list is empty if the recovery was correct. */
 const listRecoveryProblems = (row: CrashResult, recovery: RecoveryMethod): readonly string[] => {
   const expectedImage = getExpectedStableImage(row, recovery);
   return [
-    row.trouble === null ? '' : row.trouble,
-    row.left.length === 0 ? '' : `left: ${row.left.join(', ')}`,
-    row.isReached && row.finalWeight !== 0 ? `the canary has ${formatSharePercent(row.finalWeight)}` : '',
-    expectedImage === null || row.stable === expectedImage || !row.isReached ? '' : `stable is ${row.stable}`,
+    row.problem === null ? '' : row.problem,
+    row.leftovers.length === 0 ? '' : `leftover objects: ${row.leftovers.join(', ')}`,
+    row.isReached && row.finalWeight !== 0 ? `the canary still has weight ${formatSharePercent(row.finalWeight)}` : '',
+    expectedImage === null || row.stable === expectedImage || !row.isReached ? '' : `stable runs ${row.stable}`,
   ].filter((text) => text !== '');
 };
 
@@ -195,29 +197,29 @@ const formatDurationSpread = (ms: readonly number[]): string =>
 const formatPercentCell = (share: number): string => (Number.isNaN(share) ? '–' : formatSharePercent(share));
 
 const TABLE_HEADER = [
-  'killed at',
-  'net',
-  'at kill',
-  'at end',
-  'left',
+  'crash point',
+  'recovered by',
+  'weight at kill',
+  'final weight',
+  'leftovers',
   'lost',
-  'by the canary',
-  'safe after',
-  'clean after',
-  'said',
+  'failed by canary',
+  'split ended after',
+  'cleaned up after',
+  'outcome',
 ];
 
 const formatCrashRow = (row: CrashResult): readonly string[] => [
-  row.place.name,
-  row.net,
+  row.site.name,
+  row.recovery,
   formatPercentCell(row.weightAtKill),
   formatPercentCell(row.finalWeight),
-  `${row.left.length}`,
+  `${row.leftovers.length}`,
   `${row.lost} of ${row.sent}`,
-  `${row.harmed}`,
+  `${row.failedCanaryRequests}`,
   `${formatSecondsCell(row.safeMs)} s`,
   `${formatSecondsCell(row.cleanMs)} s`,
-  row.said,
+  row.outcome,
 ];
 
 interface FinishedCrash extends PlannedCrash {
@@ -235,14 +237,14 @@ const runPlannedCrashes = async (
   const runWorker = async (): Promise<void> => {
     for (let next = waiting.shift(); next; next = waiting.shift()) {
       const { entry, turn, namespace } = next;
-      const scenario = SCENARIOS[entry.place.scenario] ?? GOOD_RELEASE_SCENARIO;
+      const scenario = SCENARIOS[entry.site.scenario] ?? GOOD_RELEASE_SCENARIO;
       const row = await runCrashCase(context, namespace, { ...entry, scenario, gate });
       cases.push({ ...entry, turn, row });
-      const problems = listRecoveryProblems(row, entry.net);
-      if (cases.length % 10 === 0) context.claims.note('so far', `${cases.length} of ${entries.length} cases`);
+      const problems = listRecoveryProblems(row, entry.recovery);
+      if (cases.length % 10 === 0) context.claims.note('progress', `${cases.length} of ${entries.length} cases`);
       if (problems.length > 0 || row.lost > 0)
         context.claims.note(
-          `${namespace}, ${row.place.name}, ${row.net}`,
+          `${namespace}, ${row.site.name}, ${row.recovery}`,
           `lost ${row.lost} | ${problems.join(' | ')}`,
         );
     }
@@ -253,10 +255,10 @@ const runPlannedCrashes = async (
 
 const expectAllCrashesRecovered = ({ claims }: SuiteContext, cases: readonly FinishedCrash[]): void => {
   const rows = cases.map(({ row }) => row);
-  const isStuck = ({ row, net }: FinishedCrash): boolean => listRecoveryProblems(row, net).length > 0;
-  const stuck = cases.filter(isStuck).map(({ row }) => `${row.place.name}, ${row.net}`);
+  const isStuck = ({ row, recovery }: FinishedCrash): boolean => listRecoveryProblems(row, recovery).length > 0;
+  const stuck = cases.filter(isStuck).map(({ row }) => `${row.site.name}, ${row.recovery}`);
   claims.claim(
-    'every rollout ends whole and leaves nothing: none is stuck',
+    'every killed rollout is recovered, and leaves no objects behind',
     stuck.length === 0,
     stuck.length === 0 ? `${cases.length} cases` : stuck,
   );
@@ -264,19 +266,19 @@ const expectAllCrashesRecovered = ({ claims }: SuiteContext, cases: readonly Fin
   const lost = rows.reduce((sum, row) => sum + row.lost, 0);
   claims.figure({ kind: 'requests', sent, lost });
   claims.claim(
-    'no request is lost: never is there traffic for an arm that is not ready',
+    'no request is lost, so traffic never goes to a version that is not ready',
     lost === 0,
     `${lost} of ${sent}`,
   );
-  for (const recovery of new Set(rows.map((row) => row.net))) {
-    const recoveryRows = rows.filter((row) => row.net === recovery && row.isReached);
+  for (const recovery of new Set(rows.map((row) => row.recovery))) {
+    const recoveryRows = rows.filter((row) => row.recovery === recovery && row.isReached);
     const splitDurations = recoveryRows.filter(({ safeMs }) => safeMs > 0).map(({ safeMs }) => safeMs);
     claims.note(
-      `${recovery}: from the kill to all traffic on one version, where it was split`,
+      `${recovery}: time from the kill until one version has all traffic, if it was split`,
       formatDurationSpread(splitDurations),
     );
     claims.note(
-      `${recovery}: from the kill to clean`,
+      `${recovery}: time from the kill to the end of cleanup`,
       formatDurationSpread(recoveryRows.map(({ cleanMs }) => cleanMs)),
     );
   }
@@ -284,8 +286,9 @@ const expectAllCrashesRecovered = ({ claims }: SuiteContext, cases: readonly Fin
 
 export const crashSuite: E2eSuite = {
   name: 'crash',
-  title: 'killed at any moment: each net brings the rollout to safety, and nobody loses a request',
-  alone: 'full',
+  title:
+    'after the runner is killed at any write, a sweep, the next run or the watchdog recovers without losing requests',
+  runsAlone: 'full',
   releases: 4,
   run: async (context) => {
     const recoveries = [recoveryBySweep, recoveryByNextRun, recoveryByWatchdog];

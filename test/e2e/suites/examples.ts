@@ -49,13 +49,17 @@ const expectKubeconfigHasRoles = async ({ stack, claims }: SuiteContext, { name,
     missing.push(...expectedResources.filter((resource) => !grantedResources.includes(resource)));
   }
   const measured = missing.length === 0 ? `${rules.length} rules` : missing;
-  claims.claim(`${name}: the kubeconfig from kubeconfig.sh has its Roles`, missing.length === 0, measured);
+  claims.claim(
+    `${name}: the kubeconfig from kubeconfig.sh has the permissions of the example's Roles`,
+    missing.length === 0,
+    measured,
+  );
 };
 
 export const examplesSuite: E2eSuite = {
   name: 'examples',
   title: 'a real API server accepts the manifests and RBAC of examples/, and kubeconfig.sh logs in',
-  alone: false,
+  runsAlone: false,
   components: ['meshes'],
   run: async (context) => {
     const { kubectl } = context.stack;

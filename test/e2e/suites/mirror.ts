@@ -20,7 +20,7 @@ const runMirrorCase = async (context: SuiteContext, routerCase: RouterCase, plan
   const sender = plane.sender(getShopHost(namespace));
   await waitUntilAppResponds(sender);
   for (const version of [BAD_VERSION, GOOD_VERSION]) {
-    const opened = { one: routerCase, shop, before: await snapshotRouterCase(context, routerCase, shop) };
+    const opened = { routerCase, shop, before: await snapshotRouterCase(context, routerCase, shop) };
     const traffic = startUserTraffic({ sender, rps: context.full ? 200 : 50, seed: `${context.seed} ${version}` });
     const run = await runActionOnStack(context, {
       ...buildRouterCaseInputs(routerCase, shop, version),
@@ -35,11 +35,15 @@ const runMirrorCase = async (context: SuiteContext, routerCase: RouterCase, plan
     const isBad = version === BAD_VERSION;
     if (isBad) expectRunStatus(context, run, 'rolled-back', 'metric-failed', 1);
     else expectRunStatus(context, run, 'promoted', 'completed', 0);
-    expectNoLostRequests(context, report, `no user request fails by ${isBad ? 'the bad' : 'the good'} version`);
+    expectNoLostRequests(
+      context,
+      report,
+      `no user request fails during the release of ${isBad ? 'the bad' : 'the good'} version`,
+    );
     if (isBad) {
       const badResponseCount = traffic.answers.filter((answer) => answer.version === BAD_VERSION).length;
       context.claims.claim(
-        'no user ever meets the bad version',
+        'no user gets a response from the bad version',
         badResponseCount === 0,
         `${badResponseCount} of ${traffic.answers.length}`,
       );
@@ -51,8 +55,8 @@ const runMirrorCase = async (context: SuiteContext, routerCase: RouterCase, plan
 
 export const mirrorSuite: E2eSuite = {
   name: 'mirror',
-  title: 'a total failure is found on copies of requests, before any user has met it',
-  alone: false,
+  title: 'traffic mirroring detects a bad version before any user gets a response from it',
+  runsAlone: false,
   components: ['meshes', 'routers'],
   run: async (context) => {
     const defaultNames = context.full ? MIRRORING_CASE_NAMES : MIRRORING_CASE_NAMES.slice(0, 1);

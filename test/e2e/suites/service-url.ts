@@ -15,8 +15,8 @@ const NAMESPACE = 'service-url';
 
 export const serviceUrlSuite: E2eSuite = {
   name: 'service-url',
-  title: 'Prometheus inside the cluster is asked through the API server',
-  alone: false,
+  title: "the action queries an in-cluster Prometheus through the API server's service proxy",
+  runsAlone: false,
   run: async (context) => {
     const route = buildAppHttpRoute(NAMESPACE, 'checkout', [{ backendRefs: [{ name: 'checkout', port: 80 }] }]);
     const app = buildAppDeployment({ namespace: NAMESPACE, name: 'checkout', version: '1.0' });
@@ -39,9 +39,9 @@ export const serviceUrlSuite: E2eSuite = {
     const hasOnlySuccessfulReads =
       proxiedReads.length > 0 && proxiedReads.every(({ verb, status }) => verb === 'get' && status < 300);
     context.claims.claim(
-      'its metrics came through the service proxy',
+      'the metrics queries go through the service proxy, and succeed',
       hasOnlySuccessfulReads,
-      `${proxiedReads.length} reads`,
+      `${proxiedReads.length} queries`,
     );
     await expectStablePromoted(context, opened, 'checkout', image);
     await expectClusterRestored(context, opened, ['HTTPRoute/checkout']);

@@ -65,7 +65,7 @@ const SIGNAL_SENDERS: Readonly<Record<string, SignalSender>> = {
 
 interface CancelLatency {
   /** The time from the signal until the API server received the write that returns traffic to stable. */
-  readonly wayBackMs: number;
+  readonly rollbackWriteMs: number;
   /** The time from the signal until the last request that reached the canary was sent. */
   readonly trafficMs: number;
 }
@@ -96,7 +96,7 @@ const runCancelDuringStep = async (
   // The runner kills the main step after ten seconds. The post step then finishes the rollback.
   expectRunStatus(context, mainRun.outputs['status'] === undefined ? postRun : mainRun, 'aborted', 'cancelled', 1);
   claims.claim(
-    'users are back on stable',
+    "the canary's weight is back at 0",
     getCurrentWeight(weights) === 0,
     formatSharePercent(getCurrentWeight(weights)),
   );
@@ -106,26 +106,27 @@ const runCancelDuringStep = async (
     opened.traffic.answers.findLast(({ version }) => version === NEW_VERSION)?.sentAt ?? Number.NaN;
   const rollbackWriteAt = findRouteWriteTime(context, opened.shop.user, signalledAt);
   return {
-    wayBackMs: Math.round(rollbackWriteAt - signalledAt),
+    rollbackWriteMs: Math.round(rollbackWriteAt - signalledAt),
     trafficMs: Math.round(lastCanaryRequestAt - signalledAt),
   };
 };
 
 const expectFastRollbackOnSignal = ({ claims, full }: SuiteContext, latencies: readonly CancelLatency[]): void => {
-  const rollbackLatencies = latencies.map(({ wayBackMs }) => wayBackMs);
+  const rollbackLatencies = latencies.map(({ rollbackWriteMs }) => rollbackWriteMs);
   const trafficLatencies = latencies.map(({ trafficMs }) => trafficMs);
-  for (const ms of rollbackLatencies) claims.figure({ kind: 'latency', what: 'way back', ms });
-  for (const ms of trafficLatencies) claims.figure({ kind: 'latency', what: 'traffic', ms });
-  claims.note('from the signal to the request that returns the traffic', formatMedianAndRange(rollbackLatencies, 'ms'));
-  claims.note('from the signal to the last canary request', formatMedianAndRange(trafficLatencies, 'ms'));
+  for (const ms of rollbackLatencies) claims.figure({ kind: 'latency', description: 'signal to rollback write', ms });
+  for (const ms of trafficLatencies)
+    claims.figure({ kind: 'latency', description: 'signal to last canary request', ms });
+  claims.note("time from the signal to the rollback's route write", formatMedianAndRange(rollbackLatencies, 'ms'));
+  claims.note('time from the signal to the last canary request', formatMedianAndRange(trafficLatencies, 'ms'));
   if (!full) return; // The short form has too few samples for a median.
   claims.claim(
-    'the way back leaves at once',
+    `the median time from the signal to the rollback's route write is at most ${MAX_ROLLBACK_WRITE_MS} ms`,
     computeSampleMedian(rollbackLatencies) <= MAX_ROLLBACK_WRITE_MS,
     formatMedianAndRange(rollbackLatencies, 'ms'),
   );
   claims.claim(
-    'traffic leaves within a second',
+    `the median time from the signal to the last canary request is at most ${MAX_TRAFFIC_RETURN_MS} ms`,
     computeSampleMedian(trafficLatencies) <= MAX_TRAFFIC_RETURN_MS,
     formatMedianAndRange(trafficLatencies, 'ms'),
   );
@@ -133,18 +134,18 @@ const expectFastRollbackOnSignal = ({ claims, full }: SuiteContext, latencies: r
 
 /** The result of a cancel during one write, which is delayed for longer than the rollback takes. */
 interface CancelledWriteResult {
-  readonly place: CrashSite;
-  readonly said: string;
+  readonly site: CrashSite;
+  readonly outcome: string;
   readonly postMs: number;
   readonly weight: number;
   readonly lost: number;
-  readonly left: readonly string[];
+  readonly leftovers: readonly string[];
   readonly log: string;
 }
 
 const WRITE_DELAY_MS = 500;
 
-const runCancelAtWrite = (context: SuiteContext, namespace: string, place: CrashSite): Promise<CancelledWriteResult> =>
+const runCancelAtWrite = (context: SuiteContext, namespace: string, site: CrashSite): Promise<CancelledWriteResult> =>
   withWatchedCase(context, namespace, async (scene) => {
     const cancelAndDelay: CrashAction = async (action) => {
       action.cancel().catch(() => {}); // The process's exit is awaited elsewhere.
@@ -155,7 +156,7 @@ const runCancelAtWrite = (context: SuiteContext, namespace: string, place: Crash
       context,
       scene,
       GOOD_RELEASE_SCENARIO,
-      place.crash,
+      site.crash,
       cancelAndDelay,
     );
     const postStartedAt = Date.now();
@@ -167,15 +168,15 @@ const runCancelAtWrite = (context: SuiteContext, namespace: string, place: Crash
     const postMs = Date.now() - postStartedAt;
     const statuses = [run, postRun].map(({ outputs }) => outputs['status']).filter((status) => status !== undefined);
     const isOver = statuses.at(-1) !== 'halted';
-    const left = isOver ? await waitAndListLeftovers(context, scene) : [];
+    const leftovers = isOver ? await waitAndListLeftovers(context, scene) : [];
     await scene.opened.traffic.end();
     return {
-      place,
-      said: proxy.struck() === undefined ? 'not reached' : statuses.join(', '),
+      site,
+      outcome: proxy.struck() === undefined ? 'not reached' : statuses.join(', '),
       postMs,
       weight: getCurrentWeight(scene.weights),
       lost: scene.opened.traffic.answers.filter(isLostRequest).length,
-      left,
+      leftovers,
       log: `${formatLogTail(run)} ⏎ ${formatLogTail(postRun)}`,
     };
   });
@@ -184,12 +185,12 @@ const runCancelAtWrite = (context: SuiteContext, namespace: string, place: Crash
  * Before the point of no return, traffic must be back on stable. After it, the new version must serve, from either
  * Deployment.
  */
-const isSafeCancelResult = ({ place, said, weight, lost, left, postMs }: CancelledWriteResult): boolean => {
-  if (lost > 0 || left.length > 0 || postMs > MAX_POST_STEP_MS) return false;
-  const isRolledBack = said === 'aborted' && weight === 0;
-  const isForward = said === 'halted' || (said === 'promoted' && weight === 0);
-  if (place.isPastReturn === null) return isRolledBack || isForward;
-  return place.isPastReturn ? isForward : isRolledBack;
+const isSafeCancelResult = ({ site, outcome, weight, lost, leftovers, postMs }: CancelledWriteResult): boolean => {
+  if (lost > 0 || leftovers.length > 0 || postMs > MAX_POST_STEP_MS) return false;
+  const isRolledBack = outcome === 'aborted' && weight === 0;
+  const isForward = outcome === 'halted' || (outcome === 'promoted' && weight === 0);
+  if (site.isPastPointOfNoReturn === null) return isRolledBack || isForward;
+  return site.isPastPointOfNoReturn ? isForward : isRolledBack;
 };
 
 /** Returns a point before the first write of each stage, and a point within each stage that only waits. */
@@ -198,13 +199,20 @@ const discoverCancelPoints = async (context: SuiteContext): Promise<readonly Cra
   return listCrashSites(GOOD_RELEASE_SCENARIO.name, proxy.writes).filter(({ crash }) => crash.when !== 'after');
 };
 
-const TABLE_HEADER = ['cancelled at', 'ends as', 'canary at end', 'left', 'lost', 'post'];
+const TABLE_HEADER = ['cancelled at', 'status', 'final weight', 'leftovers', 'lost', 'post step'];
 
-const formatCancelRow = ({ place, said, weight, left, lost, postMs }: CancelledWriteResult): readonly string[] => [
-  place.name,
-  said,
+const formatCancelRow = ({
+  site,
+  outcome,
+  weight,
+  leftovers,
+  lost,
+  postMs,
+}: CancelledWriteResult): readonly string[] => [
+  site.name,
+  outcome,
   formatSharePercent(weight),
-  `${left.length}`,
+  `${leftovers.length}`,
   `${lost}`,
   `${(postMs / 1000).toFixed(1)} s`,
 ];
@@ -218,10 +226,9 @@ const runCancelInEveryStage = async (context: SuiteContext, gate: Semaphore): Pr
   );
   const unsafeRows = rows.filter((row) => !isSafeCancelResult(row));
   const { claims } = context;
-  for (const row of unsafeRows) claims.note(row.place.name, `${row.left.join(', ')} ${row.log}`);
-  const label =
-    'cancelled with a write on its way, in each stage: back before the point of no return, forward after it';
-  claims.claim(label, unsafeRows.length === 0, `${rows.length} stages, ${unsafeRows.length} wrong`);
+  for (const row of unsafeRows) claims.note(row.site.name, `${row.leftovers.join(', ')} ${row.log}`);
+  const label = 'a cancel in any stage rolls back before the point of no return, and keeps the new version after it';
+  claims.claim(label, unsafeRows.length === 0, `${rows.length} stages, ${unsafeRows.length} unsafe`);
   claims.print(`\n${formatAlignedTable([TABLE_HEADER, ...rows.map(formatCancelRow)])}\n`);
 };
 
@@ -238,16 +245,16 @@ const runOnCancelKeepCase = async (context: SuiteContext): Promise<void> => {
   expectRunStatus(context, mainRun, 'paused', 'cancelled', 0);
   const from = Date.now();
   await context.kube.until(
-    'enough answers',
+    '150 responses after the cancel',
     async () => opened.traffic.answers.filter(({ sentAt }) => sentAt > from).length > 150,
   );
   const share = measureVersionShare(opened.traffic.answers, NEW_VERSION, from, Date.now());
   claims.claim(
-    'kept: the canary keeps its share',
+    'on-cancel: keep: the canary keeps 50% of the traffic',
     isShareWithinTolerance(share, 0.5),
     `${formatSharePercent(share.share)} of ${share.requests}`,
   );
-  claims.claim('kept: its post step leaves it so', postRun.exitCode === 0, formatLogTail(postRun));
+  claims.claim('on-cancel: keep: the post step exits with 0', postRun.exitCode === 0, formatLogTail(postRun));
   const { namespace, kubeconfig } = opened.shop;
   const abort: ActionInputs = { ...release.inputs, command: 'abort', deployment: 'checkout', namespace, kubeconfig };
   expectRunStatus(context, await startAction(abort, context.github.url).done, 'aborted', 'aborted-by-user', 1);
@@ -264,8 +271,8 @@ const runWithSemaphore = async <T>(gate: Semaphore, task: () => Promise<T>): Pro
 /** The full form runs alone, because it measures latencies. */
 export const signalsSuite: E2eSuite = {
   name: 'signals',
-  title: 'a cancelled rollout gives the traffic back at once, whatever the signal and wherever it stands',
-  alone: 'full',
+  title: 'SIGINT, SIGTERM or SIGHUP returns traffic to stable quickly, in any stage before the point of no return',
+  runsAlone: 'full',
   run: async (context) => {
     const gate = createSemaphore(MAX_CONCURRENT_CASES);
     const sends = context.full ? Object.keys(SIGNAL_SENDERS) : ['runner'];

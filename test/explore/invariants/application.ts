@@ -25,8 +25,8 @@ const listCreatedCanaries = (trace: ScheduleTrace): readonly { readonly at: numb
   );
 
 const canaryUsesOwnConfig: Invariant = {
-  says: 'the canary runs with the config of its own version',
-  brokenBy: (trace) =>
+  description: 'the canary runs with the config of its own version',
+  findViolation: (trace) =>
     findFirstViolation(releasesConfig(trace) ? listCreatedCanaries(trace) : [], ({ at, object }) => {
       const name = /"(settings[\w-]*)"/.exec(JSON.stringify(object.spec))?.[1] ?? '';
       const version = getConfigVersion(getObjectAtTime(trace, 'ConfigMap', name, at));
@@ -37,33 +37,34 @@ const canaryUsesOwnConfig: Invariant = {
 };
 
 const migrationPrecedesCanary: Invariant = {
-  says: 'the migration completes before the canary is created',
-  brokenBy: (trace) =>
+  description: 'the migration completes before the canary is created',
+  findViolation: (trace) =>
     findFirstViolation(trace.schedule.shape.whole === undefined ? [] : listCreatedCanaries(trace), ({ at, object }) => {
       const job = getObjectAtTime(trace, 'Job', 'migrate', at);
       const isDone =
         getSnapshotImage(job) === getSnapshotImage(object) && JSON.stringify(job?.status).includes('"Complete"');
-      return isDone ? null : `the canary of ${getSnapshotImage(object)} came first`;
+      return isDone ? null : `the canary for ${getSnapshotImage(object)} was created before its migration completed`;
     }),
 };
 
 const migrationRunsOnce: Invariant = {
-  says: 'one release runs its migration once',
-  brokenBy: (trace) => {
+  description: 'a release runs its migration at most once',
+  findViolation: (trace) => {
     if (listFiredEvents(trace, 'run').length > 0) return null;
     const jobs = listObjectSnapshots(trace, 'Job', 'migrate').filter(
       ({ object }) => getSnapshotImage(object) === trace.runs[0]?.image,
     );
     const runCount = new Set(jobs.map(({ object }) => object?.metadata.uid)).size;
-    return runCount <= 1 ? null : `it ran ${runCount} times`;
+    return runCount <= 1 ? null : `the migration ran ${runCount} times`;
   },
 };
 
 const applicationIsAllOrNothing: Invariant = {
-  says: 'the worker and the config have the new version when a release is promoted, and not when it is rolled back',
-  brokenBy: (trace) => {
+  description:
+    'the worker and the config have the new version when a release is promoted, and not when it is rolled back',
+  findViolation: (trace) => {
     if (trace.schedule.shape.whole === undefined || listFiredEvents(trace, 'run').length > 0) return null;
-    return findFirstViolation([...trace.runs, ...trace.rescues], (run) => {
+    return findFirstViolation([...trace.runs, ...trace.recoveryRuns], (run) => {
       const status = getRunStatusOutput(run);
       if (run.image === '' || !['promoted', 'rolled-back', 'aborted'].includes(status)) return null;
       const versions = [
@@ -73,14 +74,14 @@ const applicationIsAllOrNothing: Invariant = {
           : []),
       ];
       const isRight = versions.every((version) => (version === getImageTag(run.image)) === (status === 'promoted'));
-      return isRight ? null : `${run.name} is ${status}, and they have ${versions.join(' and ')}`;
+      return isRight ? null : `${run.name} ended as ${status}, but the worker or config has ${versions.join(' and ')}`;
     });
   },
 };
 
 const dataIsNeverDeleted: Invariant = {
-  says: 'no volume claim and no Secret of the application is deleted',
-  brokenBy: ({ versions }) =>
+  description: "the application's PersistentVolumeClaims and Secrets are never deleted",
+  findViolation: ({ versions }) =>
     findFirstViolation(versions, ({ kind, name, object, byHand }) => {
       const isData = kind === 'PersistentVolumeClaim' || (kind === 'Secret' && !name.includes('-canary-'));
       return isData && object === null && !byHand ? `${kind} ${name} was deleted` : null;
@@ -88,24 +89,26 @@ const dataIsNeverDeleted: Invariant = {
 };
 
 const runningMigrationIsKept: Invariant = {
-  says: 'a migration is not deleted while it runs',
-  brokenBy: (trace) => {
+  description: 'a running migration Job is never deleted',
+  findViolation: (trace) => {
     const jobs = listObjectSnapshots(trace, 'Job', 'migrate');
     const deleted = jobs.filter((_, index) => jobs[index + 1]?.object === null);
     return findFirstViolation(deleted, ({ object }) =>
-      /"(?:Complete|Failed)"/.test(JSON.stringify(object?.status)) ? null : `that of ${getSnapshotImage(object)} was`,
+      /"(?:Complete|Failed)"/.test(JSON.stringify(object?.status))
+        ? null
+        : `the migration Job for ${getSnapshotImage(object)} was deleted`,
     );
   },
 };
 
 const noHelmRevisionStaysPending: Invariant = {
-  says: 'in the end no Helm revision is pending',
-  brokenBy: ({ versions }) => {
+  description: 'no Helm revision is left pending',
+  findViolation: ({ versions }) => {
     const records = new Map(
       versions.filter(({ name }) => name.startsWith(HELM_SECRET_PREFIX)).map(({ name, object }) => [name, object]),
     );
     return findFirstViolation([...records], ([name, record]) =>
-      record?.metadata.labels?.['status']?.startsWith('pending') ? `${name} is` : null,
+      record?.metadata.labels?.['status']?.startsWith('pending') ? `${name} is still pending` : null,
     );
   },
 };

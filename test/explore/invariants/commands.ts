@@ -21,8 +21,8 @@ const getCommandAnnotation = ({ object }: ObjectSnapshot): string | undefined =>
   object?.metadata.annotations?.[COMMAND_ANNOTATION];
 
 const commandIsHandledPromptly: Invariant = {
-  says: 'a command is taken up within seconds while a run drives the rollout',
-  brokenBy: (trace) => {
+  description: 'an active run handles a command within seconds',
+  findViolation: (trace) => {
     const { schedule, runs } = trace;
     const [run] = runs;
     if (run === undefined || !isClusterReachable(schedule)) return null;
@@ -34,7 +34,7 @@ const commandIsHandledPromptly: Invariant = {
       const until = Math.min(clearedAt ?? Number.POSITIVE_INFINITY, run.interrupted?.at ?? run.endedAt);
       return until - version.at <= MAX_COMMAND_DELAY_MS
         ? null
-        : `${word} was not for ${formatElapsedSeconds(until - version.at)}`;
+        : `the ${word} command was not handled for ${formatElapsedSeconds(until - version.at)}`;
     });
   },
 };
@@ -49,8 +49,8 @@ const findSoleCommandTime = (trace: ScheduleTrace, word: string): number | null 
   if (
     command === undefined ||
     !isAlone ||
-    command.act.word !== word ||
-    command.act.by === 'job of an older run' ||
+    command.action.word !== word ||
+    command.action.by === 'job of an older run' ||
     !isClusterReachable(trace.schedule)
   )
     return null;
@@ -59,35 +59,35 @@ const findSoleCommandTime = (trace: ScheduleTrace, word: string): number | null 
 };
 
 const abortEndsRollout: Invariant = {
-  says: 'abort returns all traffic and ends the rollout',
-  brokenBy: (trace) => {
+  description: 'abort returns all traffic and ends the rollout',
+  findViolation: (trace) => {
     const at = findSoleCommandTime(trace, 'abort');
     const [run] = trace.runs;
     if (at === null || run === undefined || run.endedAt < at) return null;
     return ['aborted', 'rolled-back'].includes(getRunStatusOutput(run))
       ? null
-      : `it ended as ${getRunStatusOutput(run)}`;
+      : `the run ended as ${getRunStatusOutput(run)}`;
   },
 };
 
 const pauseKeepsWeight: Invariant = {
-  says: 'pause keeps the weight where it is',
-  brokenBy: (trace) => {
+  description: 'pause stops the weight from increasing',
+  findViolation: (trace) => {
     const at = findSoleCommandTime(trace, 'pause');
     if (at === null) return null;
-    const end = trace.rescues[0]?.startedAt ?? Number.POSITIVE_INFINITY;
+    const end = trace.recoveryRuns[0]?.startedAt ?? Number.POSITIVE_INFINITY;
     const raised = listWeightChanges(trace).find(
       (change) => change.at > at + MAX_COMMAND_DELAY_MS && change.at < end && change.to > change.from,
     );
     return raised === undefined
       ? null
-      : `it rose to ${raised.to * 100} % ${formatElapsedSeconds(raised.at - at)} later`;
+      : `the weight rose to ${raised.to * 100}%, ${formatElapsedSeconds(raised.at - at)} after the command`;
   },
 };
 
 const promoteSkipsSteps: Invariant = {
-  says: 'promote skips the steps that are left, and a good version is promoted',
-  brokenBy: (trace) => {
+  description: 'promote skips the remaining steps, and a good version is promoted',
+  findViolation: (trace) => {
     const at = findSoleCommandTime(trace, 'promote');
     if (at === null || trace.schedule.app !== 'good') return null;
     const image = getSnapshotImage(listObjectSnapshots(trace, 'Deployment', 'checkout').at(-1)?.object ?? null);

@@ -33,8 +33,8 @@ const isCanaryRequest = ({ service }: ScheduleTrace['users'][number]): boolean =
   service === `${SHOP_NAMESPACE}/${SHOP_CANARY_NAME}`;
 
 const stickyClientDoesNotFlap: Invariant = {
-  says: 'no sticky client goes from the canary to stable and back',
-  brokenBy: (trace) => {
+  description: 'no sticky client goes from the canary to stable and back',
+  findViolation: (trace) => {
     if (!trace.schedule.shape.sticky || schedulesAnyChange(trace.schedule, 'weights edited', 'entry removed'))
       return null;
     const until = getFirstRolloutEnd(trace);
@@ -44,14 +44,14 @@ const stickyClientDoesNotFlap: Invariant = {
         (request, index) =>
           isCanaryRequest(request) && !isCanaryRequest(clientRequests[index - 1] ?? { ...request, service: '' }),
       );
-      return visits.length > 1 ? `client ${client} came to the canary ${visits.length} times` : null;
+      return visits.length > 1 ? `client ${client} moved to the canary ${visits.length} times` : null;
     });
   },
 };
 
 const rollbackUnpinsClientsFirst: Invariant = {
-  says: 'a rollback releases all sticky clients before it drains',
-  brokenBy: (trace) => {
+  description: 'a rollback moves all sticky clients to stable before it drains the canary',
+  findViolation: (trace) => {
     if (!trace.schedule.shape.sticky || !isClusterReachable(trace.schedule)) return null;
     const until = getFirstRolloutEnd(trace);
     const drain = listSavedStates(trace).find(
@@ -61,7 +61,9 @@ const rollbackUnpinsClientsFirst: Invariant = {
     const lateRequests = trace.users.filter(
       (request) => request.at > drain.at + DATA_PLANE_DELAY_MS && request.at < until && isCanaryRequest(request),
     );
-    return lateRequests.length === 0 ? null : `${lateRequests.length} requests went to the canary afterwards`;
+    return lateRequests.length === 0
+      ? null
+      : `${lateRequests.length} requests reached the canary after the drain began`;
   },
 };
 

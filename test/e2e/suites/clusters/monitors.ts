@@ -48,9 +48,9 @@ const expectCopiedServiceSelectsCanary = async (
   ]);
   await action.done;
   for (const stop of stops) stop();
-  claims.claim('the copy is of the type ClusterIP', [...types].join() === 'ClusterIP', [...types].join());
+  claims.claim('the copied Service has type ClusterIP', [...types].join() === 'ClusterIP', [...types].join());
   const hasOnlyCanaryPods = pods.size > 0 && [...pods].every((name) => name.startsWith('checkout-canary-'));
-  claims.claim("its endpoints are the canary's pods, and no others", hasOnlyCanaryPods, [...pods].join(', '));
+  claims.claim("the copied Service's endpoints are only the canary's pods", hasOnlyCanaryPods, [...pods].join(', '));
 };
 
 const runCopiedMetricsServiceCase = (context: ClusterCaseContext): Promise<ClusterCaseOutcome> =>
@@ -58,9 +58,9 @@ const runCopiedMetricsServiceCase = (context: ClusterCaseContext): Promise<Clust
     foreign: buildMetricsServiceAndMonitor(context.namespace),
     version: '2.0',
     expect: 'promoted',
-    does: 'copies the Service for the canary, removed at the end',
+    behaviour: 'copies the Service for the canary, and deletes the copy at the end',
     text: `Service ${context.namespace}/${COPIED_SERVICE_NAME} so that the canary is scraped`,
-    meanwhile: (_opened, action) => expectCopiedServiceSelectsCanary(context, action),
+    duringRelease: (_opened, action) => expectCopiedServiceSelectsCanary(context, action),
   });
 
 const runServiceQuotaCase = (context: ClusterCaseContext): Promise<ClusterCaseOutcome> => {
@@ -78,7 +78,7 @@ const runServiceQuotaCase = (context: ClusterCaseContext): Promise<ClusterCaseOu
     objects: [...buildStandardShopObjects(namespace), quota],
     version: '2.0',
     expect: 'promoted',
-    does: 'warns that the canary is not scraped',
+    behaviour: 'warns that the canary is not scraped',
     text: ['ResourceQuota team does not allow', "discovers stable's pods through Service checkout-metrics"],
   });
 };
@@ -87,13 +87,13 @@ export const monitorCases: readonly ClusterCase[] = [
   {
     check: 'monitors',
     name: 'scraped-service-copied',
-    what: 'a second Service of the type NodePort, and a ServiceMonitor of that alone',
+    description: 'a second Service of type NodePort, and a ServiceMonitor that selects only that Service',
     run: runCopiedMetricsServiceCase,
   },
   {
     check: 'monitors',
     name: 'scraped-service-no-room',
-    what: "a second Service that is scraped, and a quota with room for the canary's Service alone",
+    description: 'a second Service that is scraped, and a quota with no room for a copy of it',
     run: runServiceQuotaCase,
   },
 ];

@@ -47,14 +47,14 @@ const buildUnrelatedAppObjects = (namespace: string): readonly KubeObject[] => {
 
 const NEIGHBOURS_DESCRIPTION =
   "another application's Deployment, Service, HPA, NetworkPolicy, PDB, quota, Ingress, ServiceMonitor, Istio policies";
-const EXPECTED_BEHAVIOUR = 'nothing: it is not in the way';
+const EXPECTED_BEHAVIOUR = 'ignores the unrelated objects';
 
 const runPromotionWithNeighbours = (context: ClusterCaseContext) =>
   runReleaseCase(context, {
     foreign: buildUnrelatedAppObjects(context.namespace),
     version: '2.0',
     expect: 'promoted',
-    does: EXPECTED_BEHAVIOUR,
+    behaviour: EXPECTED_BEHAVIOUR,
   });
 
 const runRollbackWithNeighbours = (context: ClusterCaseContext) =>
@@ -62,11 +62,11 @@ const runRollbackWithNeighbours = (context: ClusterCaseContext) =>
     foreign: buildUnrelatedAppObjects(context.namespace),
     version: '2.0-bad',
     expect: 'rolled-back',
-    does: EXPECTED_BEHAVIOUR,
+    behaviour: EXPECTED_BEHAVIOUR,
   });
 
 /** Objects that are unrelated to the release cause no finding, and are left unchanged. */
 export const neighbourCases: readonly ClusterCase[] = [
-  { check: '–', name: 'neighbours-good', what: NEIGHBOURS_DESCRIPTION, run: runPromotionWithNeighbours },
-  { check: '–', name: 'neighbours-bad', what: NEIGHBOURS_DESCRIPTION, run: runRollbackWithNeighbours },
+  { check: '–', name: 'neighbours-good', description: NEIGHBOURS_DESCRIPTION, run: runPromotionWithNeighbours },
+  { check: '–', name: 'neighbours-bad', description: NEIGHBOURS_DESCRIPTION, run: runRollbackWithNeighbours },
 ];

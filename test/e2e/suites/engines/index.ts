@@ -62,28 +62,37 @@ const CONTROLLER_RESTART_LANES: LanePlans = [
   ['follow-a4', ARGO_CANARY_SETUP, [controllerRestartCase]],
 ];
 
-const TABLE_HEADER = ['engine', 'case', 'jobs end as', 'then serves', 'requests', 'lost', 'first line of the comment'];
+const TABLE_HEADER = ['controller', 'case', 'job statuses', 'version served', 'requests', 'lost', 'comment heading'];
 /** Traefik applies a route change within 2 s. */
 const SETTLE_MS = 5_000;
 
 const runControllerCase = async (lane: ControllerLane, controllerCase: ControllerCase): Promise<readonly string[]> => {
   const { claims, kube } = lane.context;
-  const name = `${lane.shape.title}, ${controllerCase.what}`;
+  const name = `${lane.shape.title}, ${controllerCase.description}`;
   const [from, previousVersion] = [lane.users.answers.length, lane.users.answers.at(-1)?.version];
   const runs = await controllerCase.play(lane);
   await sleep(SETTLE_MS);
   const ends = runs.map(({ outputs, exitCode }) => `${outputs['status']} ${outputs['reason-code']} ${exitCode}`);
-  claims.claim(`${name}: how its jobs end`, ends.join() === controllerCase.ends.join(), ends);
-  if (ends.join() !== controllerCase.ends.join()) claims.print(runs.map(({ summary }) => summary).join('\n'));
+  claims.claim(
+    `${name}: each job has the expected status, reason code and exit code`,
+    ends.join() === controllerCase.expectedOutcomes.join(),
+    ends,
+  );
+  if (ends.join() !== controllerCase.expectedOutcomes.join())
+    claims.print(runs.map(({ summary }) => summary).join('\n'));
   const answers = lane.users.answers.slice(from);
   const servedVersions = [...new Set(answers.slice(-100).map(({ version }) => version))].join();
   claims.claim(
-    `${name}: users have what the report says`,
-    servedVersions === (controllerCase.serves ?? previousVersion),
+    `${name}: users get the expected version afterwards`,
+    servedVersions === (controllerCase.servedVersion ?? previousVersion),
     servedVersions,
   );
   const commentHeading = /^### (.*)/m.exec(lane.comment())?.[1] ?? '';
-  claims.claim(`${name}: the comment tells it`, controllerCase.comment.test(lane.comment()), commentHeading);
+  claims.claim(
+    `${name}: the pull request comment reports the outcome`,
+    controllerCase.comment.test(lane.comment()),
+    commentHeading,
+  );
   const object = await kube.get(lane.object);
   const leftovers = [
     ...Object.keys(object.metadata.annotations ?? {}).filter(
@@ -91,14 +100,18 @@ const runControllerCase = async (lane: ControllerLane, controllerCase: Controlle
     ),
     ...['suspend', 'skipAnalysis', 'paused'].filter((field) => getValueAtPath(object, 'spec', field) === true),
   ];
-  claims.claim(`${name}: nothing of a command or the run stays`, leftovers.length === 0, leftovers);
+  claims.claim(
+    `${name}: no annotation or spec field from a command or the run remains`,
+    leftovers.length === 0,
+    leftovers,
+  );
   // Lost requests are counted but not asserted, because Flagger or Argo Rollouts moves the traffic and the pods.
   const lost = answers.filter(({ version, code }) => version === 'none' || code === 0).length;
   claims.figure({ kind: 'requests', sent: answers.length, lost });
   const statuses = runs.map(({ outputs }) => outputs['status']).join(', ');
   return [
     lane.shape.title,
-    controllerCase.what,
+    controllerCase.description,
     statuses,
     servedVersions,
     `${answers.length}`,
@@ -119,7 +132,7 @@ const runLanesConcurrently = async (
     try {
       for (const controllerCase of cases) rows.push(await runControllerCase(lane, controllerCase));
     } catch (error) {
-      context.claims.claim(`${namespace} runs to its end`, false, `${error}\n${lane.comment()}`);
+      context.claims.claim(`${namespace} finishes without an exception`, false, `${error}\n${lane.comment()}`);
     }
     await lane.users.end();
     return rows;
@@ -129,8 +142,8 @@ const runLanesConcurrently = async (
 
 export const enginesSuite: E2eSuite = {
   name: 'engines',
-  title: 'releases that Flagger and Argo Rollouts carry out are started, steered and followed to their end',
-  alone: true,
+  title: 'the action starts, controls and follows releases that Flagger and Argo Rollouts run',
+  runsAlone: true,
   components: ['rivals'],
   run: async (context) => {
     await startFlaggerAndArgoRollouts(context.stack);

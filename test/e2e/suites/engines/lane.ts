@@ -84,7 +84,7 @@ const createArgoSetup = (title: string, spec: object): ControllerSetup => ({
         getStringAtPath(rollout, 'status', 'phase') === 'Healthy'
       );
     };
-    await context.kube.until(`${namespace} healthy`, isHealthy, 120_000);
+    await context.kube.until(`the Rollout in ${namespace} to be healthy`, isHealthy, 120_000);
     return { object, holder: usesWorkloadRef ? `${apiPaths.deployments(namespace)}/${CONTENDER_APP_NAME}` : object };
   },
 });
@@ -107,7 +107,7 @@ export interface ControllerLane {
   readonly object: string;
   readonly holder: string;
   readonly users: UserTraffic;
-  act(inputs: ActionInputs): RunningAction;
+  startAction(inputs: ActionInputs): RunningAction;
   /** Returns the current text of the pull request comment. */
   comment(): string;
 }
@@ -128,7 +128,8 @@ export const openControllerLane = async (
     command: 'plan',
     image: buildImageRef(CONTENDER_APP_NAME, 'planned'),
   }).done;
-  if (plan.outputs['status'] !== 'planned') throw new Error(`${namespace} has no plan: ${formatLogTail(plan)}`);
+  if (plan.outputs['status'] !== 'planned')
+    throw new Error(`\`command: plan\` failed in ${namespace}: ${formatLogTail(plan)}`);
   const followerKubeconfig = await createAccountWithPermissions(
     context,
     namespace,
@@ -149,7 +150,7 @@ export const openControllerLane = async (
     namespace,
     ...installed,
     users,
-    act: (inputs) => startActionAs(followerKubeconfig, inputs),
+    startAction: (inputs) => startActionAs(followerKubeconfig, inputs),
     comment: readComment,
   };
 };

@@ -13,7 +13,7 @@ import {
 type Observation = Readonly<Record<string, unknown>>;
 
 export interface ProbeResults {
-  readonly sights: readonly Observation[];
+  readonly observations: readonly Observation[];
   /** The cookies that each probe request sends from then on. */
   readonly cookies: readonly string[];
 }
@@ -42,12 +42,12 @@ const toObservation = (reply: ProbeResponse, keepsPod: boolean): Observation => 
   );
   const { headers, ...receivedRequest } = toJsonRecord(parseJsonOrText(reply.body));
   return {
-    'the status': reply.problem ?? reply.code,
-    'the answer': stableHeaders,
-    'its cookies': listCookiesWithoutValues(reply),
-    'what the pod is asked': receivedRequest,
-    'the headers that the pod gets': headers,
-    ...(keepsPod && { 'the pod': reply.headers['x-pod'] }),
+    status: reply.problem ?? reply.code,
+    'response headers': stableHeaders,
+    cookies: listCookiesWithoutValues(reply),
+    'request at the pod': receivedRequest,
+    'request headers at the pod': headers,
+    ...(keepsPod && { pod: reply.headers['x-pod'] }),
   };
 };
 
@@ -77,20 +77,20 @@ const withCookie = (probe: ProbeRequest, cookie: string | undefined): ProbeReque
 /** Sends all of a case's probe requests. A user who must stay on one pod sends the cookies of the first response. */
 export const runProbeRequests = async (
   address: ProxyAddress,
-  { questions, keepsPod = false }: ProxyCase,
+  { probes, keepsPod = false }: ProxyCase,
   canaryWeight: number,
   baseline: ProbeResults | null,
 ): Promise<ProbeResults> => {
   const observations: Observation[] = [];
   const cookies: string[] = [];
-  for (const [index, probe] of questions.entries()) {
+  for (const [index, probe] of probes.entries()) {
     const cookie =
       baseline?.cookies[index] ?? (keepsPod ? buildCookieHeader(await probeStable(address, probe, canaryWeight)) : '');
     const reply = await probeStable(address, withCookie(probe, cookie), canaryWeight);
     cookies.push(cookie);
     observations.push(toObservation(reply, keepsPod && canaryWeight < 1));
   }
-  return { sights: observations, cookies };
+  return { observations, cookies };
 };
 
 const formatTruncatedJson = (value: unknown): string => {
@@ -104,15 +104,15 @@ const describeChangedValues = (before: unknown, current: unknown): string => {
   const names = [...new Set([...Object.keys(a), ...Object.keys(b)])].filter(
     (name) => !isDeepStrictEqual(a[name], b[name]),
   );
-  if (names.length === 0) return `${formatTruncatedJson(current)} in place of ${formatTruncatedJson(before)}`;
+  if (names.length === 0) return `${formatTruncatedJson(current)} instead of ${formatTruncatedJson(before)}`;
   return names
-    .map((name) => `${name} ${formatTruncatedJson(b[name])} in place of ${formatTruncatedJson(a[name])}`)
+    .map((name) => `${name} ${formatTruncatedJson(b[name])} instead of ${formatTruncatedJson(a[name])}`)
     .join(', ');
 };
 
 export const listProbeDifferences = (baseline: ProbeResults, current: ProbeResults): readonly string[] =>
-  current.sights.flatMap((observation, index) => {
-    const before = baseline.sights[index] ?? {};
+  current.observations.flatMap((observation, index) => {
+    const before = baseline.observations[index] ?? {};
     const changed = Object.keys(observation).filter((name) => !isDeepStrictEqual(observation[name], before[name]));
     // Only the first difference is reported. If the status changed, the others mean nothing.
     const [firstChanged = ''] = changed;

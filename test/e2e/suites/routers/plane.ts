@@ -53,7 +53,7 @@ const buildDataPlaneInputs = (
   { metrics }: RouterDataPlane,
   version: string,
 ): ActionInputs => ({
-  ...buildRouterCaseInputs(opened.one, opened.shop, version),
+  ...buildRouterCaseInputs(opened.routerCase, opened.shop, version),
   ...(metrics === undefined ? {} : { metrics }),
   drain: '2s',
 });
@@ -71,7 +71,7 @@ const checkAndExcludeOtherBackend = (
   const otherShare = measureVersionShare(answers, others.version, 0, Number.POSITIVE_INFINITY);
   const measured = `${formatSharePercent(otherShare.share)} of ${otherShare.requests} requests`;
   claims.claim(
-    `others get ${formatSharePercent(others.share)} all the time`,
+    `the other backend keeps its ${formatSharePercent(others.share)} share of requests`,
     isShareWithinTolerance(otherShare, others.share),
     measured,
   );
@@ -83,11 +83,11 @@ const runGoodDataPlaneRelease = (
   opened: OpenedRouterCase,
   plane: RouterDataPlane,
 ): Promise<ActionRun> =>
-  runWithSplitJournal(context, opened.one, opened.shop.namespace, async (journal) => {
+  runWithSplitJournal(context, opened.routerCase, opened.shop.namespace, async (journal) => {
     const requestedWeights = WEIGHTS[context.full ? 'full' : 'short'];
     const traffic = await startDataPlaneTraffic(context, plane, opened.shop.namespace);
     const inputs = { ...buildDataPlaneInputs(opened, plane, GOOD_VERSION), weights: requestedWeights.join(', ') };
-    const run = await runActionOnStack(context, { ...inputs, ...opened.one.inputs });
+    const run = await runActionOnStack(context, { ...inputs, ...opened.routerCase.inputs });
     const report = await traffic.end();
     const weights = requestedWeights.map((weight) => weight / 100);
     expectRunStatus(context, run, 'promoted', 'completed', 0);
@@ -95,12 +95,12 @@ const runGoodDataPlaneRelease = (
     expectNoLostRequests(context, report);
     expectTrafficSplits(
       context,
-      clipWeightSpansAtWrites(context, opened.shop.user, opened.one.watched, journal.held()),
+      clipWeightSpansAtWrites(context, opened.shop.user, opened.routerCase.watched, journal.held()),
       checkAndExcludeOtherBackend(context, plane, traffic.answers),
       GOOD_VERSION,
       plane.expressed?.(weights) ?? weights,
     );
-    if (opened.one.unit !== 'pods') expectAtomicWeightChanges(context, journal, weights);
+    if (opened.routerCase.unit !== 'pods') expectAtomicWeightChanges(context, journal, weights);
     await expectStablePromoted(context, opened, STABLE_NAME, buildImageRef(STABLE_NAME, GOOD_VERSION));
     return run;
   });
@@ -111,7 +111,7 @@ const runBadDataPlaneRelease = (
   opened: OpenedRouterCase,
   plane: RouterDataPlane,
 ): Promise<void> =>
-  runWithSplitJournal(context, opened.one, opened.shop.namespace, async () => {
+  runWithSplitJournal(context, opened.routerCase, opened.shop.namespace, async () => {
     const traffic = await startDataPlaneTraffic(context, plane, opened.shop.namespace);
     const inputs = { ...buildDataPlaneInputs(opened, plane, BAD_VERSION), weights: '20, 50', interval: '30s' };
     const run = await runActionOnStack(context, inputs);
@@ -120,9 +120,9 @@ const runBadDataPlaneRelease = (
     const lostRequests = listLostRequestsSince(traffic.answers, 0, BAD_VERSION);
     const lostCount = lostRequests.length + report.notSent;
     context.claims.figure({ kind: 'requests', sent: report.sent, lost: lostCount });
-    const measured = `${lostCount} others of ${report.sent} ${JSON.stringify(lostRequests.slice(0, 3))}`;
+    const measured = `${lostCount} other failures in ${report.sent} requests ${JSON.stringify(lostRequests.slice(0, 3))}`;
     context.claims.claim('only the bad version fails requests', lostCount === 0, measured);
-    context.claims.note('requests harmed', `${report.versions[BAD_VERSION]?.non2xx ?? 0} of ${report.sent}`);
+    context.claims.note('failed canary requests', `${report.versions[BAD_VERSION]?.non2xx ?? 0} of ${report.sent}`);
   });
 
 /** Releases a router case with real traffic through a real data plane. */
@@ -133,7 +133,7 @@ export const runDataPlaneCase = async (
   namespace: string,
 ): Promise<ActionRun> => {
   const shop = await deployRouterCase(context, routerCase, namespace);
-  const opened = { one: routerCase, shop, before: await snapshotRouterCase(context, routerCase, shop) };
+  const opened = { routerCase, shop, before: await snapshotRouterCase(context, routerCase, shop) };
   const run = await runGoodDataPlaneRelease(context, opened, plane);
   if (!isRunPromoted(run)) return run;
   await expectRouterObjectsRestored(context, opened, true);

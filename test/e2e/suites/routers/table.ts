@@ -7,9 +7,9 @@ import type { RouterRow } from './rows.ts';
 /** A router case's results, for its row of the table. */
 export interface RouterCaseResult {
   /** The verification levels of the report's steps, such as `V1`. */
-  readonly rungs: readonly string[];
+  readonly verificationLevels: readonly string[];
   /** True if a mock wrote the controller's status. */
-  readonly isPlayed: boolean;
+  readonly isStatusMocked: boolean;
   /** True if real requests went through the router's data plane. */
   readonly hasUsers: boolean;
   readonly figures: readonly Measurement[];
@@ -25,7 +25,7 @@ const TABLE_HEADER = [
   'data plane',
   'lost requests',
   'share error',
-  'rung reached',
+  'verification level',
 ];
 
 /** Lists the levels at which the report says that the weights were confirmed. */
@@ -43,19 +43,19 @@ const formatShareErrorCell = (figures: readonly Measurement[]): string => {
   return errors.length === 0 ? '' : `${formatSharePercent(Math.max(...errors)).replace(' %', '')} points`;
 };
 
-const formatVerificationCell = ({ rungs, isPlayed, failed }: RouterCaseResult): string =>
+const formatVerificationCell = ({ verificationLevels, isStatusMocked, failed }: RouterCaseResult): string =>
   [
-    rungs.length === 0 && failed === 0 ? 'planned only' : rungs.join(', '),
-    isPlayed ? '(status played)' : '',
-    failed === 0 ? '' : `${failed} CLAIMS FAILED`,
+    verificationLevels.length === 0 && failed === 0 ? 'planned only' : verificationLevels.join(', '),
+    isStatusMocked ? '(mocked status)' : '',
+    failed === 0 ? '' : `${failed} ASSERTIONS FAILED`,
   ]
     .filter((text) => text !== '')
     .join(' ');
 
 /** Names the data plane, or the way in which a router without one is tested. */
 const formatDataPlaneCell = ({ plane, proxy, schema }: RouterRow, { hasUsers }: RouterCaseResult): string => {
-  if (plane !== null) return hasUsers ? plane : `${plane}: no users in this form`;
-  if (proxy !== undefined) return 'none: see the suite proxies';
+  if (plane !== null) return hasUsers ? plane : `${plane}: no traffic in the short form`;
+  if (proxy !== undefined) return 'none: see the `proxies` suite';
   return schema === 'own schema' ? 'none: own schema' : 'none: schema only';
 };
 

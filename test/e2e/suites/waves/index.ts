@@ -21,10 +21,10 @@ interface WaveCase {
   readonly workflow: 'waves' | 'in step';
   readonly version: string;
   /** Input overrides by region. Pods fail depending on their image tag, so a bad region gets its own tag. */
-  readonly odd: Readonly<Record<string, ActionInputs>>;
+  readonly inputsByRegion: Readonly<Record<string, ActionInputs>>;
   readonly jobs: Readonly<Record<string, readonly string[]>>;
   /** The expected icon of each row of the comment, followed by the state of the overall commit status. */
-  readonly signs: string;
+  readonly expectedIcons: string;
   readonly versions: readonly string[];
 }
 
@@ -33,30 +33,30 @@ const WAVE_CASES: readonly WaveCase[] = [
     title: 'a bad first region',
     workflow: 'waves',
     version: '2.0',
-    odd: { 'eu-west': { image: buildImageRef(APP_NAME, '2.0-bad'), interval: '60s' } },
+    inputsByRegion: { 'eu-west': { image: buildImageRef(APP_NAME, '2.0-bad'), interval: '60s' } },
     jobs: { first: ['rolled-back'], rest: [] },
-    signs: '🔴 ⚪ ⚪ failure',
+    expectedIcons: '🔴 ⚪ ⚪ failure',
     versions: ['1.0', '1.0', '1.0'],
   },
   {
     title: 'a bad region in the second wave',
     workflow: 'waves',
     version: '3.0',
-    odd: {
+    inputsByRegion: {
       'us-east': { image: buildImageRef(APP_NAME, '3.0-bad'), interval: '60s' },
       'ap-south': { interval: '120s' },
     },
     jobs: { first: ['promoted'], rest: ['rolled-back', 'aborted'] },
-    signs: '🟢 🔴 ⏹️ failure',
+    expectedIcons: '🟢 🔴 ⏹️ failure',
     versions: ['3.0', '1.0', '1.0'],
   },
   {
-    title: 'all in step',
+    title: 'all regions at the same time',
     workflow: 'in step',
     version: '4.0',
-    odd: {},
+    inputsByRegion: {},
     jobs: { canary: ['paused', 'paused', 'paused'], finish: ['promoted', 'promoted', 'promoted'], back: [] },
-    signs: '🟢 🟢 🟢 success',
+    expectedIcons: '🟢 🟢 🟢 success',
     versions: ['4.0', '4.0', '4.0'],
   },
 ];
@@ -85,7 +85,7 @@ const createRegionStepRunner =
       interval: '5s',
       drain: '3s',
     };
-    const inputs = { ...stepInputs, ...quickInputs, ...waveCase.odd[name], 'github-token': github.token };
+    const inputs = { ...stepInputs, ...quickInputs, ...waveCase.inputsByRegion[name], 'github-token': github.token };
     cancel.addEventListener('abort', () => void region.cancel(null));
     const jobResult = await region.run({ inputs, commit: getPullRequestOfCase(waveCase).headSha });
     claims.note(name, jobResult.outputs['reason'] ?? jobResult.tail);
@@ -112,15 +112,18 @@ const runWaveCase = async (
     ({ sha, context: name }) => sha === headSha && name.endsWith('(all clusters)'),
   );
   const signs = comments.map((body) => [...(body.match(/(?<=^\| )[^|\s-]+/gm) ?? []), overallStatus?.state].join(' '));
-  expectEqual('jobs', jobs, waveCase.jobs);
-  expectEqual('one comment, a row each, the status of the worst', signs, [waveCase.signs]);
+  expectEqual('each job has the expected status', jobs, waveCase.jobs);
+  expectEqual('one comment has a row for each cluster, and the overall commit status is the worst result', signs, [
+    waveCase.expectedIcons,
+  ]);
   expectEqual(
-    'what the clusters run',
+    'each cluster runs the expected version',
     after.map(({ versions }) => versions),
     waveCase.versions,
   );
   const requests = after.map((stats, index) => stats.requests - (before[index]?.requests ?? 0));
-  if (waveCase.jobs['rest']?.length === 0) expectEqual('requests to the clusters behind it', requests.slice(1), [0, 0]);
+  if (waveCase.jobs['rest']?.length === 0)
+    expectEqual("the second wave's clusters get no API requests", requests.slice(1), [0, 0]);
   context.claims.note('requests to GitHub', github.requests.length - requestsBefore);
   context.claims.print(comments.join('\n'));
 };
@@ -136,14 +139,18 @@ const runWavesSuite = async (context: SuiteContext): Promise<void> => {
     for (const waveCase of WAVE_CASES) await runWaveCase(context, regions, github, waveCase);
     const stats = await fetchAllRegionStats(regions);
     const uids = stats.map(({ uid }) => uid.slice(0, 8));
-    claims.claim('they are three API servers', new Set(uids).size === 3, uids);
+    claims.claim('the regions have three separate API servers', new Set(uids).size === 3, uids);
     for (const { sent, lost } of stats) claims.figure({ kind: 'requests', sent, lost });
     claims.claim(
       'no request is lost',
       stats.every(({ sent, lost }) => sent > 0 && lost === 0),
       stats.map(({ sent, lost }) => `${lost} of ${sent}`),
     );
-    claims.claim('GitHub is asked as it describes itself', github.violations.length === 0, github.violations);
+    claims.claim(
+      "every GitHub request matches GitHub's OpenAPI description",
+      github.violations.length === 0,
+      github.violations,
+    );
   } finally {
     await Promise.all([...regions.map((region) => region.stop()), github.stop()]);
     gitHubRelay.close();
@@ -153,7 +160,7 @@ const runWavesSuite = async (context: SuiteContext): Promise<void> => {
 export const wavesSuite: E2eSuite = {
   name: 'waves',
   title:
-    'the workflows of docs/guides/multiple-clusters.md on three stacks: one comment, and a bad region stops those behind it',
-  alone: true,
+    'the workflows in docs/guides/multiple-clusters.md share one comment across three clusters, and a bad region stops the rest',
+  runsAlone: true,
   run: runWavesSuite,
 };

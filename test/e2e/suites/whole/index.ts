@@ -28,14 +28,15 @@ const runHelmCase = async (context: SuiteContext, { name, play }: HelmCase, majo
     await play(app).finally(() => fs.rmSync(app.folder, { recursive: true, force: true }));
     await context.stack.kubectl(['delete', 'namespace', app.namespace, '--wait=false']);
   } catch (error) {
-    context.claims.claim(`${name}, Helm ${major}: it runs to its end`, false, String(error));
+    context.claims.claim(`${name}, Helm ${major}: the case finishes without an exception`, false, String(error));
   }
 };
 
 export const wholeReleaseSuite: E2eSuite = {
   name: 'whole',
-  title: '`helm` and `apply` delete no data, write nothing in a plan, show no secret, and leave Helm working',
-  alone: true,
+  title:
+    '`helm` and `apply` never delete data, write during a plan or leak secrets, and plain Helm still works afterwards',
+  runsAlone: true,
   needsHelm: true,
   run: async (context) => {
     const queue = HELM_CASES.flatMap((testCase) =>
