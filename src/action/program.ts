@@ -50,7 +50,9 @@ const reportOutcome = async (
     printLine,
   );
   printPlanOrRejection(run, outcome, reporting);
-  await reporting.timeouts.during(() => reporting.reports.conclude(outcome, reporting.journal.entries(), pods));
+  await reporting.timeouts.withShortTimeouts(() =>
+    reporting.reports.conclude(outcome, reporting.journal.entries(), pods),
+  );
   const waitedMs = reporting.timeouts.silentMs();
   if (waitedMs >= MIN_REPORTED_WAIT_MS)
     run.log.headline(`Waited ${(waitedMs / 1000).toFixed(1)}s for GitHub without a response`);
@@ -66,9 +68,12 @@ const reportOutcome = async (
   const finishedRun = toFinishedRun(outcome);
   if (finishedRun !== null)
     tryWriteRunnerFile(run.log, 'state for the post step', () => saveRunForPostStep(finishedRun));
-  const { unsent } = reporting.outbox;
-  if (run.isPost) await resendFinalReports(run, unsent);
-  else tryWriteRunnerFile(run.log, 'state for the post step', () => saveUnsentReports(unsent(), run.context.temporary));
+  const { getUnsentReports } = reporting.outbox;
+  if (run.isPost) await resendFinalReports(run, getUnsentReports);
+  else
+    tryWriteRunnerFile(run.log, 'state for the post step', () =>
+      saveUnsentReports(getUnsentReports(), run.context.temporary),
+    );
   return stepExitCode;
 };
 

@@ -18,7 +18,7 @@ import {
  * A histogram bound is informative if the share of requests above it lies between `least` and `most`. At most `count`
  * bounds are analysed.
  */
-const INFORMATIVE_BOUNDS = { least: 1e-4, most: 0.25, count: 6 } as const;
+const INFORMATIVE_BOUNDS = { minShare: 1e-4, maxShare: 0.25, count: 6 } as const;
 
 /**
  * The history counts as complete at this length: the 15 minutes that are queried, minus one slow scrape at each end.
@@ -115,7 +115,8 @@ const selectLatencyBounds = (
   if (
     bound !== null &&
     !availableCounts.some(
-      (boundCounts) => boundCounts.bound === bound && computeSlowRequestShare(boundCounts) > INFORMATIVE_BOUNDS.most,
+      (boundCounts) =>
+        boundCounts.bound === bound && computeSlowRequestShare(boundCounts) > INFORMATIVE_BOUNDS.maxShare,
     )
   )
     return userBounds;
@@ -159,11 +160,11 @@ const findBoundAfterLatencyIncident = (
     const [, end] = getTimeSpan(ticks);
     const recentCounts = sumRequestCounts(ticks.filter(({ from }) => from >= end - RECENT_HISTORY_MS));
     return [recentCounts, sumNewestScrapes(ticks)].some(
-      (counts) => counts.requests > 0 && computeSlowRequestShare(counts) <= INFORMATIVE_BOUNDS.most / 2,
+      (counts) => counts.requests > 0 && computeSlowRequestShare(counts) <= INFORMATIVE_BOUNDS.maxShare / 2,
     );
   };
   const recoveredBound = historyCounts
-    .filter((boundCounts) => computeSlowRequestShare(boundCounts) > INFORMATIVE_BOUNDS.most)
+    .filter((boundCounts) => computeSlowRequestShare(boundCounts) > INFORMATIVE_BOUNDS.maxShare)
     .find(hasRecovered);
   return recoveredBound === undefined ? [] : [recoveredBound.bound];
 };
@@ -207,7 +208,7 @@ const computeSlowRequestShare = ({ requests, failures }: RequestCounts): number 
  */
 const selectFallbackBound = (counts: readonly BoundCounts[]): readonly number[] => {
   const nearest =
-    counts.find((boundCounts) => computeSlowRequestShare(boundCounts) <= INFORMATIVE_BOUNDS.most) ?? counts.at(-1);
+    counts.find((boundCounts) => computeSlowRequestShare(boundCounts) <= INFORMATIVE_BOUNDS.maxShare) ?? counts.at(-1);
   return nearest === undefined ? [] : [nearest.bound];
 };
 
@@ -220,8 +221,8 @@ const selectInformativeBounds = (counts: readonly BoundCounts[]): readonly numbe
   for (const boundCounts of counts) {
     const share = computeSlowRequestShare(boundCounts);
     if (
-      share >= INFORMATIVE_BOUNDS.least &&
-      share <= INFORMATIVE_BOUNDS.most &&
+      share >= INFORMATIVE_BOUNDS.minShare &&
+      share <= INFORMATIVE_BOUNDS.maxShare &&
       informative.at(-1)?.failures !== boundCounts.failures
     )
       informative.push(boundCounts);

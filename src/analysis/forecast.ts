@@ -31,7 +31,7 @@ interface ForecastInput {
 
 /**
  * Forecasts a plan's sensitivity and false positives. `samples` is stable's history over `askedMs`, from
- * `MetricsProvider.history`. Returns null if no metric uses the sequential test.
+ * `MetricsProvider.readHistory`. Returns null if no metric uses the sequential test.
  */
 export const buildPlanForecast = (plan: Plan, samples: readonly Sample[], askedMs: Ms): Forecast | null => {
   const analysed = plan.metrics.filter((metric) => metric.kind !== 'measured');

@@ -58,7 +58,7 @@ export const connectToCluster = (
     // The User-Agent has a hash of the lock holder's id. It distinguishes runs in the API server's audit log without
     // revealing the id, which proves ownership of the lock.
     userAgent: `canary-rollout/${computeShortHash(holder)}`,
-    proxyFor: (url) => findProxyForUrl(url, environment),
+    findProxy: (url) => findProxyForUrl(url, environment),
   });
   // The connection error is redacted because it quotes the `context` input, which may hold a misplaced secret.
   if (!connection.ok)
@@ -137,7 +137,7 @@ export const createCommandAdapters = (
     presets: PRESETS,
     ...createWorkflowDependencies(run, reporting),
     clock: systemClock,
-    storeOf: (target) => openRolloutStateStore(cluster, target),
+    openStateStore: (target) => openRolloutStateStore(cluster, target),
     listOpen: (namespace, signal) => listOpenRollouts(cluster, namespace, signal),
   };
 };
@@ -157,7 +157,7 @@ const openApplicationRelease = (
       temporary: context.temporary,
       environment,
       namedPaths,
-      kubeconfig: cluster.exportKubeconfig,
+      exportKubeconfig: cluster.exportKubeconfig,
     }),
     // Errors passed to `logOnly` go only to the job log. They bypass the rollout's event journal, whose entries are
     // repeated in reports.

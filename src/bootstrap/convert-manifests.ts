@@ -22,7 +22,7 @@ export const loadConfigurationWithConversions = async (
 
   const { context, environment } = run;
   const workspace = context.workspace ?? process.cwd();
-  const tools = createLocalTools({ workspace, temporary: context.temporary, environment, kubeconfig: () => '' });
+  const tools = createLocalTools({ workspace, temporary: context.temporary, environment, exportKubeconfig: () => '' });
   const conversions = new Map<string, Conversions>();
   for (const text of unparsedManifests) conversions.set(text, await convertRejectedDocuments(tools, text));
   const runWithConversions: Invocation = { ...run, findConversions: (text) => conversions.get(text) };

@@ -72,7 +72,7 @@ const authoriseAndRunRelease = async (
     if (!actor.ok)
       return replyWithRejection(run, reporting, spec.command, buildRejection(actor.problem.code, actor.problem.text));
   }
-  const context = await timeouts.during(async () =>
+  const context = await timeouts.withShortTimeouts(async () =>
     withPullRequest(github, await resolvePullRequestHead(github, run.context)),
   );
   if (spec.command === 'run') {
@@ -123,7 +123,7 @@ const replyWithRejection = async (
   outcome: RunOutcome,
 ): Promise<JobResult> => {
   if (commandName !== 'run' && commandName !== 'plan')
-    await reporting.timeouts.during(() => openReplyThread(run, reporting, commandName).conclude(outcome));
+    await reporting.timeouts.withShortTimeouts(() => openReplyThread(run, reporting, commandName).conclude(outcome));
   return toJobResult(outcome);
 };
 
@@ -138,8 +138,8 @@ const runControlCommandAndReply = async (
   ids: RunIds,
 ): Promise<JobResult> => {
   const thread = openReplyThread(run, reporting, spec.command);
-  const result = await authoriseAndRunControlCommand(run, reporting, spec, ids, () => thread.seen());
-  await reporting.timeouts.during(() => thread.conclude(result.outcome));
+  const result = await authoriseAndRunControlCommand(run, reporting, spec, ids, () => thread.acknowledge());
+  await reporting.timeouts.withShortTimeouts(() => thread.conclude(result.outcome));
   return { ...result, outcome: await reporting.fleet.writeStatusPage(spec, result.outcome) };
 };
 

@@ -70,7 +70,7 @@ export const createFleetReporting = ({
     records: createDeploymentRecordReporter({
       ...logging,
       client,
-      cluster: () => cluster,
+      getCluster: () => cluster,
       place: deploymentSite,
       isKnative,
       isEnterpriseServer: isEnterprise,

@@ -102,7 +102,7 @@ export const createReportingContext = (
     client: github,
     settings: reportSettings,
     clusterMark: clusterId.getId,
-    sending: (unsentReports) => run.post?.saveUnsent(unsentReports),
+    onFinalReports: (unsentReports) => run.post?.saveUnsent(unsentReports),
   });
   const buildReporters = run.skipsGitHub === true ? createEmptyReporters : buildGitHubReporters;
   const reporters = buildReporters({

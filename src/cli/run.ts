@@ -16,7 +16,7 @@ export const runRolloutSubcommand = async (cli: CliContext, ids: RunIds = genera
   if (hasRun) cli.terminal.err('');
   printOutcome(cli, result, reporting);
   if (hasRun) await saveFullReport(cli, result, reporting);
-  await reporting.timeouts.during(() =>
+  await reporting.timeouts.withShortTimeouts(() =>
     reporting.reports.conclude(result.outcome, reporting.journal.entries(), result.pods),
   );
   // For the `abort` subcommand, an aborted rollout is a success.

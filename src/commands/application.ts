@@ -38,7 +38,7 @@ import { createApiTimeoutSignal, type TaskContext } from '../whole-release/tasks
 import { recoverPendingHelmRelease } from './pending-release.ts';
 import { listOtherDeployments, type TurnInput } from './turns.ts';
 
-export interface ApplicationInput extends JobDependencies, Pick<TurnInput, 'storeOf'> {
+export interface ApplicationInput extends JobDependencies, Pick<TurnInput, 'openStateStore'> {
   readonly spec: Spec;
   readonly rolloutId: string;
   readonly store: StateStore;
@@ -60,7 +60,7 @@ export const loadApplication = async (input: ApplicationInput, namespace: string
   const subject = { namespace, deployment: spec.deployment, images: spec.images.map(({ image }) => image) };
   const reject = (findings: readonly Finding[]) => problem(toJobResult(buildRejectionFromFindings(findings, subject)));
 
-  const helm = files.helm(namespace);
+  const helm = files.getHelmClient(namespace);
   if (helm?.ok) {
     const helmNamespace = helm.value.command.namespace;
     if (helmNamespace !== null && helmNamespace !== namespace) {
@@ -74,15 +74,15 @@ export const loadApplication = async (input: ApplicationInput, namespace: string
 
   let isFirstInstall = false;
   if (helm?.ok) {
-    const history = await helm.value.history();
+    const history = await helm.value.readHistory();
     if (!history.ok) return reject([history.problem]);
     isFirstInstall = history.value.length === 0;
     // Reading the deployed revision registers its secrets for masking, because Helm's error may quote a value that
     // `--reuse-values` takes from it.
     const deployedRevision = history.value.findLast(({ status }) => status === 'deployed');
-    if (deployedRevision !== undefined) await files.revision(helm.value, deployedRevision.number);
+    if (deployedRevision !== undefined) await files.readRevision(helm.value, deployedRevision.number);
   }
-  const source = await files.source(namespace, isFirstInstall, subject.images);
+  const source = await files.loadSource(namespace, isFirstInstall, subject.images);
   if (!source.ok) return reject(source.problem);
   const { digest, earlierDigest } = source.value;
   const application = { ...spec.application, digest, ...(earlierDigest && { earlierDigest }) };
@@ -97,16 +97,16 @@ export const findOtherDeployments = async (
   { spec, files }: ApplicationInput,
   namespace: string,
 ): Promise<readonly ObjectRef[]> => {
-  const helm = files.helm(namespace);
+  const helm = files.getHelmClient(namespace);
   if (spec.command === 'plan' || (helm === null && !spec.application?.apply.length)) return [];
   if (spec.command !== 'rollback' || !helm?.ok) {
-    const source = await files.source(namespace);
+    const source = await files.loadSource(namespace);
     return source.ok ? listOtherDeployments(source.value.objects, namespace, spec.deployment) : [];
   }
-  const history = await helm.value.history();
+  const history = await helm.value.readHistory();
   const latestRevision = history.ok ? history.value.at(-1) : undefined;
   if (latestRevision === undefined) return [];
-  const revision = await files.revision(helm.value, latestRevision.number);
+  const revision = await files.readRevision(helm.value, latestRevision.number);
   return revision.ok ? listOtherDeployments(revision.value.objects, namespace, spec.deployment) : [];
 };
 
@@ -213,7 +213,7 @@ export const createNamespaceIfRequested = async (
 ): Promise<void> => {
   const { cluster, files } = input;
   const ref = createObjectRef(NAMESPACE, '', namespace);
-  const helm = files.helm(namespace);
+  const helm = files.getHelmClient(namespace);
   const namespaceChange = release.planned.plan.changes.find(
     (change) => change.action === 'create' && change.ref.kind === ref.kind && change.ref.name === namespace,
   );

@@ -43,7 +43,7 @@ import type { Ms } from '../util/units.ts';
 /** The spec and the dependencies that a command on open rollouts needs. */
 export interface ControlInput extends JobDependencies, CommandSender {
   readonly spec: ControlSpec;
-  readonly storeOf: (target: OpenRollout) => StateStore;
+  readonly openStateStore: (target: OpenRollout) => StateStore;
   readonly listOpen: ListOpenRollouts;
 }
 
@@ -85,7 +85,7 @@ export const sendRolloutCommand = async (
   const input = { ...controlInput, commandId: buildStepCommandId(controlInput.commandId, run) };
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
   const target = { namespace, deployment: input.spec.deployment ?? '' };
-  const commandContext: CommandContext = { input, name, run, target, store: input.storeOf(target) };
+  const commandContext: CommandContext = { input, name, run, target, store: input.openStateStore(target) };
   const state = await commandContext.store.load(AbortSignal.timeout(STATE_LOAD_TIMEOUT_MS));
   if (state.kind === 'failed') {
     if (state.problem.kind === 'forbidden') {
@@ -118,7 +118,7 @@ export const sendRolloutCommand = async (
   const rejectionReason = findTakeoverRejectionReason(commandContext, rollout);
   if (rejectionReason !== null) return refuse(rejectionReason);
   if (name === 'resume' || name === 'promote') {
-    const missingInputs = await input.application?.lacks(rollout);
+    const missingInputs = await input.application?.explainCannotPromote(rollout);
     if (missingInputs != null) return rejectCommand(input, 'command-refused', missingInputs);
   }
   return takeOverAndApplyCommand(commandContext);
@@ -130,7 +130,7 @@ export const sendRolloutCommand = async (
  */
 const wasReleaseAlreadyPromoted = async ({ input, name, run, target }: CommandContext): Promise<boolean> => {
   if (name !== 'resume' && name !== 'promote') return false;
-  const refs = input.workloads.map((workload) => workload.stable(target.namespace, target.deployment));
+  const refs = input.workloads.map((workload) => workload.getStableRef(target.namespace, target.deployment));
   const records = await Promise.all(refs.map((ref) => readLastRelease(input.cluster, ref)));
   return records.some((lastRelease) => isSameWorkflowRun(run, lastRelease) && lastRelease.isRollback !== true);
 };
@@ -205,7 +205,7 @@ const describeInputsMissingForTakeover = (input: ControlInput, { plan, committed
     findMissingMetricInputs(input.source, plan.metrics);
   if (metricInputs !== null) return `its metrics need ${metricInputs}`;
   if (plan.load === undefined || committedAt !== null) return null;
-  const loadInput = input.load?.lacks(plan.load);
+  const loadInput = input.load?.describeMissingInputs(plan.load);
   return loadInput == null ? null : `it needs ${loadInput}`;
 };
 
@@ -313,7 +313,7 @@ const takeOverAndApplyCommand = async (commandContext: CommandContext, isPending
   if (takeover.kind === 'held')
     return rejectCommand(input, 'lock-held', `Another run controls the rollout (${takeover.runUrl ?? takeover.by})`);
   if (takeover.kind !== 'taken') return rejectCommand(input, 'command-refused', takeover.why);
-  input.locked(target);
+  input.onLocked(target);
   return runRolloutToEnd(deps, takeover.context, takeover.rollout, takeover.first);
 };
 

@@ -30,8 +30,8 @@ import { runSweepCommand } from './sweep.ts';
 
 /** The adapters that the front end chose to implement the ports. */
 export interface Adapters
-  extends Omit<JobDependencies, 'holder' | 'cancelled' | 'log' | 'locked' | 'progress' | 'watch' | 'notifier'>,
-    Pick<ControlInput, 'storeOf' | 'listOpen'>,
+  extends Omit<JobDependencies, 'holder' | 'cancelled' | 'log' | 'onLocked' | 'progress' | 'watch' | 'notifier'>,
+    Pick<ControlInput, 'openStateStore' | 'listOpen'>,
     Pick<ReleaseInput, 'files'> {
   readonly controllers: readonly ExternalController[];
 }
@@ -49,7 +49,7 @@ const buildCommandDependencies = (
   run: identity.run,
   cancelled,
   log: (entry) => log.entry(entry),
-  locked: (target) =>
+  onLocked: (target) =>
     files.saveRun({ target, holder: identity.holder.id, rolloutId: identity.rolloutId, finished: false }),
   onReleaseStarted: (namespace, { deployment, id }) =>
     files.saveRun({
@@ -85,7 +85,7 @@ export const runReleaseCommand = async (
     ...buildCommandDependencies(host, adapters),
     ...request,
     rolloutId: host.identity.rolloutId,
-    store: adapters.storeOf({ namespace, deployment }),
+    store: adapters.openStateStore({ namespace, deployment }),
   };
   if (followed !== undefined) return runControllerOnlyRelease(host, requested, namespace, followed.otherwise);
 
@@ -202,7 +202,7 @@ export const finishInterruptedRun = (
   savedRun: SavedRun,
   giveUpAt: Ms,
 ): Promise<PostStepResult> => {
-  const input = { ...buildCommandDependencies(host, adapters), store: adapters.storeOf(savedRun.target) };
+  const input = { ...buildCommandDependencies(host, adapters), store: adapters.openStateStore(savedRun.target) };
   return savedRun.holder === FOLLOWED_RELEASE_HOLDER
     ? finishControllerRelease(input, savedRun, giveUpAt)
     : finishRolloutInPostStep(input, giveUpAt);

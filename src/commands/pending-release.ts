@@ -25,7 +25,7 @@ import { createApiTimeoutSignal } from '../whole-release/tasks/task.ts';
 import { buildLockHeldRejection } from './recovery.ts';
 import { listOtherDeployments, type TurnInput, waitForRelatedRollouts } from './turns.ts';
 
-interface PendingReleaseInput extends JobDependencies, Pick<TurnInput, 'storeOf'> {
+interface PendingReleaseInput extends JobDependencies, Pick<TurnInput, 'openStateStore'> {
   readonly spec: Spec;
   readonly store: StateStore;
   readonly files: Application;
@@ -84,7 +84,7 @@ export const recoverPendingHelmRelease = async (
   const lockUntil = clock.now() + spec.lockWaitMs;
   let handledRevisionNumber = 0;
   for (;;) {
-    const history = await helm.history();
+    const history = await helm.readHistory();
     const latestRevision = history.ok ? history.value.at(-1) : undefined;
     if (latestRevision === undefined || !isRevisionPending(latestRevision)) return null;
     const rejectedResult = toJobResult(
@@ -94,7 +94,7 @@ export const recoverPendingHelmRelease = async (
 
     if (!(await isRevisionStartedByAction(input, namespace, latestRevision))) {
       // The pending revision may belong to a run that is promoting another Deployment of the same chart.
-      const revision = await files.revision(helm, latestRevision.number);
+      const revision = await files.readRevision(helm, latestRevision.number);
       const otherDeployments = listOtherDeployments(
         revision.ok ? revision.value.objects : [],
         namespace,

@@ -125,7 +125,7 @@ const tryRecoverOpenRollout = async (
   if (takeover.kind !== 'taken') return toEndedRecovery(buildRejection('lock-held', takeover.why, subject));
 
   const { namespace, deployment } = takeover.rollout.plan.target;
-  input.locked({ namespace, deployment });
+  input.onLocked({ namespace, deployment });
   const reconcileResult = await runRolloutToEnd(input, takeover.context, takeover.rollout, takeover.first);
   if (shouldRunEndAfterTakeover(input, takeover.rollout, reconcileResult))
     return { kind: 'ended', result: reconcileResult };

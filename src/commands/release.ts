@@ -49,7 +49,7 @@ import {
 } from './turns.ts';
 
 /** The spec and the dependencies that one release needs. */
-export interface ReleaseInput extends JobDependencies, Pick<TurnInput, 'storeOf'> {
+export interface ReleaseInput extends JobDependencies, Pick<TurnInput, 'openStateStore'> {
   readonly spec: Spec;
   readonly run: RunInfo;
   readonly rolloutId: string;
@@ -217,7 +217,7 @@ const readStableLastRelease = async (
   namespace: string,
 ): Promise<LastRelease> => {
   if (spec.command === 'plan' || run.order === undefined) return {};
-  return readLastRelease(cluster, workload.stable(namespace, spec.deployment));
+  return readLastRelease(cluster, workload.getStableRef(namespace, spec.deployment));
 };
 
 /** True if another run has opened a rollout since this run checked for one. */
@@ -262,7 +262,7 @@ const acquireReleaseLock = async (
     await backOffAfterLockCollision(input, turn, namespace);
     return { kind: 'start-over' };
   }
-  input.locked({ namespace, deployment: input.spec.deployment });
+  input.onLocked({ namespace, deployment: input.spec.deployment });
   return { kind: 'acquired', token: lock.token };
 };
 

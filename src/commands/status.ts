@@ -39,7 +39,7 @@ export const listTargetRollouts = async (input: ControlInput): Promise<Result<re
 
 /** Loads the status entry for one Deployment's rollout. Returns null if the Deployment has no open rollout. */
 export const loadRolloutEntry = async (input: ControlInput, target: OpenRollout): Promise<RolloutEntry | null> => {
-  const state = await input.storeOf(target).load(AbortSignal.timeout(STATE_LOAD_TIMEOUT_MS));
+  const state = await input.openStateStore(target).load(AbortSignal.timeout(STATE_LOAD_TIMEOUT_MS));
   if (state.kind === 'none') return null;
   const entry = { ...target, rollout: null, lock: 'free', runUrl: null, note: null, failed: false } as const;
   if (state.kind === 'failed') return { ...entry, note: state.problem.message, failed: true };

@@ -67,7 +67,7 @@ const recoverRolloutIfOrphaned = async (input: ControlInput, target: OpenRollout
   if (target.lockOnly === true) return removeLockIfStale(input, target);
   const initialEntry = await loadRolloutEntry(input, target);
   if (initialEntry?.rollout == null) return initialEntry;
-  const deps = { ...input, store: input.storeOf(target), log: createRolloutPrefixedLog(input, target) };
+  const deps = { ...input, store: input.openStateStore(target), log: createRolloutPrefixedLog(input, target) };
   const holdEndsAt = getFailedCanaryExpiry(initialEntry.rollout);
   if (holdEndsAt !== null && input.clock.now() < holdEndsAt && !(await hasPendingAbort(deps.store)))
     return { ...initialEntry, note: `The failed canary is kept for debugging until ${formatTime(holdEndsAt)}` };
@@ -102,7 +102,7 @@ const removeLockIfStale = async (
   input: ControlInput,
   { namespace, deployment }: OpenRollout,
 ): Promise<RolloutEntry> => {
-  const deps = { ...input, store: input.storeOf({ namespace, deployment }) };
+  const deps = { ...input, store: input.openStateStore({ namespace, deployment }) };
   const takeover = await takeOverRollout(
     deps,
     () => ({ declined: 'A run has just started' }),
@@ -135,7 +135,7 @@ const HALTED_ENTRY_FIELDS = { note: 'Halted. Manual action is required', failed:
 const COMMAND_READ_TIMEOUT_MS = 10_000;
 
 const hasPendingAbort = async (store: StateStore): Promise<boolean> => {
-  const pendingCommand = await store.pending(AbortSignal.timeout(COMMAND_READ_TIMEOUT_MS));
+  const pendingCommand = await store.takePendingCommand(AbortSignal.timeout(COMMAND_READ_TIMEOUT_MS));
   return pendingCommand.kind === 'ok' && pendingCommand.value?.name === 'abort';
 };
 
@@ -166,7 +166,7 @@ const findHaltedRolloutAction = async (
   input: ControlInput & { readonly store: StateStore },
   haltedRollout: Rollout,
 ): Promise<TakeoverOptions | null> => {
-  const pendingCommand = await input.store.pending(AbortSignal.timeout(COMMAND_READ_TIMEOUT_MS));
+  const pendingCommand = await input.store.takePendingCommand(AbortSignal.timeout(COMMAND_READ_TIMEOUT_MS));
   const command = pendingCommand.kind === 'ok' ? pendingCommand.value : null;
   if (
     command !== null &&

@@ -25,7 +25,7 @@ import { createApiTimeoutSignal } from '../whole-release/tasks/task.ts';
 
 export interface TurnInput extends Pick<JobDependencies, 'cluster' | 'clock' | 'cancelled' | 'log'> {
   readonly spec: Pick<Spec, 'deployment' | 'lockWaitMs' | 'timeoutMs'>;
-  readonly storeOf: (target: OpenRollout) => StateStore;
+  readonly openStateStore: (target: OpenRollout) => StateStore;
 }
 
 /** A snapshot of the application's other Deployments, taken when this run was allowed to proceed. */
@@ -70,7 +70,7 @@ export const listOtherDeployments = (
  * A rollout that changes only `image` does not block this run. It may even be waiting for this run as its deploy step.
  */
 const readBlockingRollout = async (
-  { cluster, storeOf }: TurnInput,
+  { cluster, openStateStore }: TurnInput,
   deployment: ObjectRef,
 ): Promise<BlockingRollout | null> => {
   const { namespace, name } = deployment;
@@ -81,7 +81,7 @@ const readBlockingRollout = async (
   if (lease.kind !== 'ok') return null;
   const isHeld = Boolean(asRecord(lease.value['spec'])['holderIdentity']);
   const leaseVersion = `${lease.value.metadata.uid}/${lease.value.metadata.resourceVersion}`;
-  const state = await storeOf({ namespace, deployment: name }).load(createApiTimeoutSignal());
+  const state = await openStateStore({ namespace, deployment: name }).load(createApiTimeoutSignal());
   if (state.kind !== 'open' || state.saved.kind !== 'rollout')
     return isHeld ? { deployment, leaseVersion, isHeld, hasState: false } : null;
   const { rollout } = state.saved;

@@ -48,7 +48,7 @@ export const findActiveControllerRelease = (input: FollowContext, snapshot: Cont
     restoreTrackedRelease(
       input,
       snapshot,
-      createDefaultReleaseNote(snapshot, snapshot.controller.holder(snapshot).name),
+      createDefaultReleaseNote(snapshot, snapshot.controller.getTemplateOwner(snapshot).name),
     ),
   );
   const status = getControllerStatus(currentRelease);

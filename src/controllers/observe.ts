@@ -37,7 +37,7 @@ const createInitialSnapshot = (controller: ExternalController, object: KubeObjec
 };
 
 export const findPodTemplateObject = (snapshot: ControllerPoll): KubeObject | null =>
-  getCachedObject(snapshot.cache, snapshot.controller.holder(snapshot));
+  getCachedObject(snapshot.cache, snapshot.controller.getTemplateOwner(snapshot));
 
 export interface ControllerListing {
   readonly snapshots: readonly ControllerPoll[];
@@ -96,7 +96,7 @@ export const findControllerObjectByName = async (
   isKindNamed = false,
 ): Promise<ControllerPoll | null> => {
   const matchByDeployment = snapshots.find((snapshot) => {
-    const holder = snapshot.controller.holder(snapshot);
+    const holder = snapshot.controller.getTemplateOwner(snapshot);
     return holder.kind === DEPLOYMENT.kind && holder.name === name;
   });
   const matchByName = snapshots.find(({ ref }) => ref.name === name);
@@ -120,13 +120,15 @@ const readRelatedObjects = async (
   const { controller, cache } = snapshot;
   const isUncached = (ref: ReadRef): boolean =>
     !cache.objects.has(toCacheKey(ref)) && !cache.lists.has(toCacheKey(ref));
-  const refs = [controller.holder(snapshot), ...controller.reads(snapshot), ...listPodReads(snapshot)].filter(
-    isUncached,
-  );
+  const refs = [
+    controller.getTemplateOwner(snapshot),
+    ...controller.listReads(snapshot),
+    ...listPodReads(snapshot),
+  ].filter(isUncached);
   if (refs.length === 0) {
     const details = await readObjectsIntoCache(
       input.cluster,
-      controller.details(snapshot),
+      controller.listOptionalReads(snapshot),
       createCancellableTimeout(input),
     );
     return {
@@ -160,7 +162,7 @@ export const markSnapshotStale = (snapshot: ControllerPoll): ControllerPoll => (
 const VERSION_ROLES: readonly VersionRole[] = ['stable', 'canary'];
 
 export const findVersionPodOwner = (snapshot: ControllerPoll, version: VersionRole): KubeObject | null =>
-  snapshot.controller.arms(snapshot)[version].owner;
+  snapshot.controller.readVersions(snapshot)[version].owner;
 
 const getPodListRef = (snapshot: ControllerPoll, version: VersionRole): ListRef => {
   const owner = findVersionPodOwner(snapshot, version);
@@ -227,8 +229,8 @@ export const createControllerWorkload = (base: Workload, snapshot: ControllerPol
   return {
     ...base,
     observe: () => buildControllerObservation(snapshot),
-    pods: (_seen, _target, version) => listControllerVersionPods(snapshot, version),
-    podsOf: (_seen, _target, version) => getPodListRef(snapshot, version),
+    listPods: (_seen, _target, version) => listControllerVersionPods(snapshot, version),
+    getPodsRef: (_seen, _target, version) => getPodListRef(snapshot, version),
     podsExpression: () => ({ stable: buildRegexFromPodNames(stable), canary: buildRegexFromPodNames(canary) }),
   };
 };
@@ -241,13 +243,13 @@ const sanitizeNameForQuery = (name: string): string => name.replace(/[^a-z0-9.-]
  * them.
  */
 export const withControllerObjectNames = (target: Target, snapshot: ControllerPoll): Target => {
-  const { stable, canary } = snapshot.controller.arms(snapshot);
+  const { stable, canary } = snapshot.controller.readVersions(snapshot);
   return {
     ...target,
     deployment: sanitizeNameForQuery(stable.deployment),
     canaryDeployment: sanitizeNameForQuery(canary.deployment),
     service: stable.service === null ? null : sanitizeNameForQuery(stable.service),
     canaryService: canary.service === null || stable.service === null ? null : sanitizeNameForQuery(canary.service),
-    routes: [{ ...snapshot.ref, name: sanitizeNameForQuery(snapshot.controller.route(snapshot)) }],
+    routes: [{ ...snapshot.ref, name: sanitizeNameForQuery(snapshot.controller.getRoutePlaceholder(snapshot)) }],
   };
 };

@@ -29,7 +29,7 @@ const UNMANAGED_WORKLOAD_RULES: readonly RuleId[] = ['controller-not-ready', 'ar
  */
 const isDeploymentUnmanaged = async (input: ControllerReleaseInput, snapshot: ControllerPoll): Promise<boolean> => {
   const { deployment, manifest } = input.spec;
-  const { kind, name } = snapshot.controller.holder(snapshot);
+  const { kind, name } = snapshot.controller.getTemplateOwner(snapshot);
   if (kind !== DEPLOYMENT.kind || name !== deployment) return manifest !== null;
   const pollResponse = await pollController(input, snapshot);
   if (pollResponse.kind !== 'ok') return false;
@@ -38,7 +38,7 @@ const isDeploymentUnmanaged = async (input: ControllerReleaseInput, snapshot: Co
   const { replicas, labels } = parseDeployment(templateObject);
   if (replicas === 0) return false;
   if (findVersionPodOwner(pollResponse.value, 'stable') === null) return true;
-  if (snapshot.controller.obstacles(pollResponse.value).some(({ rule }) => UNMANAGED_WORKLOAD_RULES.includes(rule)))
+  if (snapshot.controller.checkCanStart(pollResponse.value).some(({ rule }) => UNMANAGED_WORKLOAD_RULES.includes(rule)))
     return true;
   // Flagger points the Service at its primary. If the Service selects the Deployment's own pods, the Canary is a
   // leftover.

@@ -152,10 +152,10 @@ export const runControllerPreflight = async (
 
   const snapshot = pollResponse.value;
   const holder = findPodTemplateObject(snapshot);
-  const obstacles = snapshot.controller.obstacles(snapshot);
+  const obstacles = snapshot.controller.checkCanStart(snapshot);
   if (holder === null) {
     if (hasErrors(obstacles)) return { kind: 'rejected', findings: obstacles };
-    const message = `${formatObjectRef(snapshot.controller.holder(snapshot))} does not exist`;
+    const message = `${formatObjectRef(snapshot.controller.getTemplateOwner(snapshot))} does not exist`;
     const finding = createFinding('controller-target-missing', formatObjectRef(snapshot.ref), message);
     return { kind: 'rejected', findings: [finding] };
   }
@@ -217,7 +217,7 @@ export const buildControllerPlanOutcome = ({
   const plan = buildControllerPlan(snapshot, note);
   const fields = ['spec.template', `spec.template.metadata.annotations.${REVISION_ANNOTATION}`];
   const templateChange = {
-    object: formatObjectRef(snapshot.controller.holder(snapshot)),
+    object: formatObjectRef(snapshot.controller.getTemplateOwner(snapshot)),
     action: 'patch',
     fields,
   } as const;

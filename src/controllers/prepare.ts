@@ -31,7 +31,7 @@ export const listControllerPermissions = (
     if (needs.steers || !permission.verbs.includes('patch')) return permission;
     return { ...permission, verbs: permission.verbs.filter((verb) => verb !== 'patch'), optional: ['patch'] };
   });
-  if (snapshot.controller.holder(snapshot).kind === DEPLOYMENT.kind) {
+  if (snapshot.controller.getTemplateOwner(snapshot).kind === DEPLOYMENT.kind) {
     const verbs = needs.starts ? ['get', 'patch'] : ['get'];
     permissions.push({ group: 'apps', resource: DEPLOYMENT.plural, verbs, why: 'access the pod template' });
   }
@@ -44,7 +44,7 @@ export const listControllerPermissions = (
 
 /** Explains why the `until` weight is never reached in the controller's steps. Returns null if it is. */
 export const explainUnreachableUntil = (snapshot: ControllerPoll, until: Spec['conduct']['until']): string | null => {
-  const weights = snapshot.controller.steps(snapshot).map(({ weight }) => weight);
+  const weights = snapshot.controller.listSteps(snapshot).map(({ weight }) => weight);
   if (until?.kind !== 'weight' || weights.includes(until.weight)) return null;
   return `${formatWeight(until.weight)} is not a weight of ${formatObjectRef(snapshot.ref)}. Its weights are: ${weights.map(formatWeight).join(', ') || 'none'}`;
 };

@@ -41,7 +41,7 @@ export const resolveReleaseVersion = (
   holder: KubeObject,
 ): ReleaseVersion => {
   const liveState = parseDeployment(holder);
-  const ref = snapshot.controller.holder(snapshot);
+  const ref = snapshot.controller.getTemplateOwner(snapshot);
   const managingTool = findManagingTool(holder, [['spec', 'template']]);
   // Plain Helm is ignored, because it reverts nothing before its next upgrade.
   const owner = managingTool?.tool === 'helm' ? null : managingTool;
@@ -80,7 +80,7 @@ export const buildPodTemplatePatch = (
   const allAnnotations =
     revisionAnnotation === null ? otherAnnotations : { ...otherAnnotations, [REVISION_ANNOTATION]: revisionAnnotation };
   const annotations = Object.keys(allAnnotations).length === 0 ? undefined : allAnnotations;
-  return buildJsonPatchRequest(snapshot.controller.holder(snapshot), [
+  return buildJsonPatchRequest(snapshot.controller.getTemplateOwner(snapshot), [
     buildTestOperation('/spec/template', toJson(parseDeployment(holder).template)),
     buildAddOperation('/spec/template', toJson({ ...template, metadata: { ...metadata, annotations } })),
   ]);

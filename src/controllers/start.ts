@@ -52,7 +52,7 @@ const describeStartBlocker = (
   const { controller } = snapshot;
   if (version.owner !== null) {
     if (hasRevisionTemplate(findPodTemplateObject(snapshot), { images: version.images, mark: null })) return null;
-    return `${describeManagingTool(version.owner)} to sync the image to ${formatObjectRef(controller.holder(snapshot))}`;
+    return `${describeManagingTool(version.owner)} to sync the image to ${formatObjectRef(controller.getTemplateOwner(snapshot))}`;
   }
   const isBusy =
     !controller.startsWhilePromoting && controller.read(snapshot, readCurrentRevision(snapshot)).phase === 'promoting';
@@ -114,7 +114,7 @@ const chooseRevisionToFollow = (
   const { images, owner } = preflight.version;
   const { controller } = snapshot;
   if (owner !== null) {
-    const baseline = controller.baseline(before);
+    const baseline = controller.readBaseline(before);
     return { revision: { images, mark: null, baseline, wasThere: preflight.isTemplateApplied }, shouldWrite: false };
   }
 
@@ -137,7 +137,7 @@ const chooseRevisionToFollow = (
     return { revision: currentRevision, shouldWrite: false };
   const revisionAnnotation = isReturnToStable
     ? getRevisionAnnotation(stable)
-    : controller.markFor(snapshot, images, input.rolloutId);
+    : controller.buildRevisionAnnotation(snapshot, images, input.rolloutId);
   return { revision: { ...currentRevision, mark: revisionAnnotation, wasThere: false }, shouldWrite: true };
 };
 
@@ -165,7 +165,7 @@ const writePodTemplate = async (
   revision: FollowedRevision,
 ): Promise<Finding | null> => {
   const templateObject = findPodTemplateObject(snapshot);
-  const where = formatObjectRef(snapshot.controller.holder(snapshot));
+  const where = formatObjectRef(snapshot.controller.getTemplateOwner(snapshot));
   if (templateObject === null) return createFinding('controller-target-missing', where, `${where} was deleted`);
   const previousNote = readReleaseNote(snapshot.object);
   // A `promote` command from the previous release is undone first, so that this release does not skip its analysis.
@@ -250,7 +250,7 @@ export const startOrJoinRelease = async (
   }
   logFollowMessage(
     input,
-    `${formatObjectRef(snapshot.controller.holder(snapshot))} ${shouldWrite ? 'now has' : 'has'} the new version. Following ${formatObjectRef(snapshot.ref)}`,
+    `${formatObjectRef(snapshot.controller.getTemplateOwner(snapshot))} ${shouldWrite ? 'now has' : 'has'} the new version. Following ${formatObjectRef(snapshot.ref)}`,
   );
   // An object that a GitOps tool manages is annotated only if pull request comments must find the release, or if it
   // already has a release annotation.

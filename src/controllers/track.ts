@@ -27,7 +27,7 @@ import { readReleaseNote } from './release-note.ts';
 export const readCurrentRevision = (snapshot: ControllerPoll): FollowedRevision => ({
   images: listPodTemplateImages(findPodTemplateObject(snapshot)),
   mark: getRevisionAnnotation(findPodTemplateObject(snapshot)),
-  baseline: snapshot.controller.baseline(snapshot),
+  baseline: snapshot.controller.readBaseline(snapshot),
   wasThere: true,
 });
 
@@ -81,7 +81,7 @@ export const buildControllerPlan = (snapshot: ControllerPoll, note: ReleaseNote)
       ...{ unit: 'requests', granularity: 1, rung: 'V0', settleMs: 0, zeroWeightEntry: true, allTraffic: true },
       ...{ header: false, cookie: false, mirror: false },
     },
-    steps: controller.steps(snapshot).map((step) => ({ ...step, asked: step.weight, canaryReplicas: 1 })),
+    steps: controller.listSteps(snapshot).map((step) => ({ ...step, asked: step.weight, canaryReplicas: 1 })),
     ...{ run, fromImages, metrics, judgement, timings, conduct },
     ...{ stableReplicas: 1, stableTemplate: '', uids: {}, original: null, watchdog: null, beside: [] },
     ...(note.ahead && { ahead: note.ahead }),
@@ -105,7 +105,7 @@ export const buildControllerCommandRequests = (
   // Until the controller has detected the new revision, a command would affect the previous one.
   if (status.phase === 'unnoticed' && !(name === 'resume' && status.wait === 'paused'))
     return problem(`${snapshot.controller.title} has not started the release yet. Try again when it has`);
-  return snapshot.controller.steer(snapshot, name);
+  return snapshot.controller.planCommand(snapshot, name);
 };
 
 /**

@@ -191,13 +191,13 @@ export const createGitHubClient = (options: GitHubClientOptions): GitHubClient =
     try {
       const { data, headers } = await send(route, parameters);
       limit.observe(headers, false);
-      waits.answered();
+      waits.onResponse();
       return { result: ok(data), retryMs: null };
     } catch (error) {
       const failedAttempt = classifyRequestError(error, { retryMs, redact, limit });
       const requestProblem = failedAttempt.result.ok ? null : failedAttempt.result.problem;
       if (requestProblem?.kind === 'rate-limited') lastRateLimitResponse = requestProblem;
-      if (requestProblem !== null && requestProblem.status !== null) waits.answered();
+      if (requestProblem !== null && requestProblem.status !== null) waits.onResponse();
       return failedAttempt;
     }
   };

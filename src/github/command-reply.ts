@@ -20,7 +20,7 @@ export interface CommandThread {
   /**
    * Adds the "eyes" reaction once the comment is verified. Does not wait for GitHub, so that an abort is not delayed.
    */
-  seen(): void;
+  acknowledge(): void;
   /** Reports the command's outcome with a reaction, and with a reply if it needs an explanation. Never throws. */
   conclude(outcome: RunOutcome): Promise<void>;
 }
@@ -44,7 +44,7 @@ export interface CommandThreadOptions {
  */
 type Reaction = 'eyes' | '+1' | '-1' | 'rocket' | 'confused';
 
-const NO_OP_THREAD: CommandThread = { seen: () => {}, conclude: () => Promise.resolve() };
+const NO_OP_THREAD: CommandThread = { acknowledge: () => {}, conclude: () => Promise.resolve() };
 
 /** Replies are posted only if a person's comment triggered the run. A reply to a bot could start a loop of replies. */
 export const openCommandThread = ({
@@ -70,7 +70,7 @@ export const openCommandThread = ({
     sendRequest('POST /repos/{owner}/{repo}/issues/comments/{comment_id}/reactions', { comment_id: id, content });
   let firstReaction: Promise<void> = Promise.resolve();
   return {
-    seen: () => {
+    acknowledge: () => {
       firstReaction = addReaction('eyes');
     },
     conclude: async (outcome) => {

@@ -143,7 +143,7 @@ const createCommentWriter = (options: CommentReporterOptions): CommentWriter => 
     if (!saveResult.ok) return errors.recordProblem(saveResult.problem);
     comment = saveResult.value;
     lastWrittenText = reportText;
-    for (const otherCluster of otherClusters) await options.met(otherCluster);
+    for (const otherCluster of otherClusters) await options.onOtherCluster(otherCluster);
   };
   return { submit: createCoalescingWriter(write), url: () => comment?.url ?? null };
 };

@@ -34,7 +34,7 @@ export interface GitHubOutbox extends Pick<UnnamedClusterHooks, 'clusterMark'> {
   readonly replyClient: GitHubClient | null;
   readonly reporter: Reporter;
   /** Returns the reports to retry, or null if there are none. Call it after the final report. */
-  unsent(): UnsentReports | null;
+  getUnsentReports(): UnsentReports | null;
 }
 
 interface OutboxOptions extends Pick<UnnamedClusterHooks, 'clusterMark'> {
@@ -43,7 +43,7 @@ interface OutboxOptions extends Pick<UnnamedClusterHooks, 'clusterMark'> {
   /**
    * Receives the final reports before they are sent, because a cancelled step may be killed while it waits for GitHub.
    */
-  readonly sending: (unsent: UnsentReports) => void;
+  readonly onFinalReports: (unsent: UnsentReports) => void;
 }
 
 type OnProblem = (problem: GitHubProblem, request: Parameters<GitHubClient['call']>) => void;
@@ -57,7 +57,7 @@ export const withProblemListener = (client: GitHubClient, onProblem: OnProblem):
   },
 });
 
-export const createGitHubOutbox = ({ client, settings, clusterMark, sending }: OutboxOptions): GitHubOutbox => {
+export const createGitHubOutbox = ({ client, settings, clusterMark, onFinalReports }: OutboxOptions): GitHubOutbox => {
   const clusterMarks = new Map<string, string | null>();
   const endedRollouts = new Map<string, Parameters<Reporter['report']>>();
   const replies: Parameters<GitHubClient['call']>[] = [];
@@ -100,10 +100,10 @@ export const createGitHubOutbox = ({ client, settings, clusterMark, sending }: O
         if (outcome.kind === 'finished') endedRollouts.delete(outcome.rollout.plan.target.rolloutId);
         conclusion = [outcome, journal, pods];
         const reportsToGitHub = client !== null && (settings.comment !== 'false' || settings.commitStatus !== 'false');
-        if (reportsToGitHub && outcome.kind === 'finished') sending(collectReports());
+        if (reportsToGitHub && outcome.kind === 'finished') onFinalReports(collectReports());
       },
     },
-    unsent: () => {
+    getUnsentReports: () => {
       if (hasFailed) return collectReports();
       if (replies.length > 0) return { ...collectReports(), ended: [], conclusion: null };
       return null;

@@ -23,7 +23,7 @@ export interface UnnamedClusterHooks {
   /** Returns a hash that is unique to this cluster, or null if the cluster cannot be identified. */
   readonly clusterMark: (namespace: string) => Promise<string | null>;
   /** Called when another cluster reports on the same Deployment in the same pull request or commit. */
-  readonly met: (other: OtherClusterReport) => Promise<void>;
+  readonly onOtherCluster: (other: OtherClusterReport) => Promise<void>;
 }
 
 /** Takes the namespace and the cluster name from the rollout. Before a rollout exists, the inputs are used. */

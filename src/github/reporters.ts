@@ -130,7 +130,7 @@ export const buildGitHubReporters = (options: ReporterOptions): Reporters => {
     now,
     warn,
     clusterMark,
-    met: createOtherClusterWarner(otherClusters, summary, warn),
+    onOtherCluster: createOtherClusterWarner(otherClusters, summary, warn),
   };
   const comment = wantsComment
     ? createCommentReporter({
@@ -173,7 +173,7 @@ const createOtherClusterWarner =
     otherClusters: OtherClusterReport[],
     summary: SummaryReporter,
     warn: (text: string) => void,
-  ): UnnamedClusterHooks['met'] =>
+  ): UnnamedClusterHooks['onOtherCluster'] =>
   async (other) => {
     if (otherClusters.some(({ kind, deployment }) => kind === other.kind && deployment === other.deployment)) return;
     otherClusters.push(other);

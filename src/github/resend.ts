@@ -79,7 +79,7 @@ const trySendReports = async (
     warn: () => undefined,
     clusterMark: async (namespace) => clusterMarks.get(namespace) ?? null,
   });
-  await waits.during(async () => {
+  await waits.withShortTimeouts(async () => {
     for (const reporter of all.filter(({ name }) => name !== 'summary')) {
       for (const report of ended) await reporter.report(...report);
       if (conclusion !== null) await reporter.conclude(...conclusion);

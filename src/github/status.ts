@@ -69,7 +69,7 @@ export const createCommitStatusReporter = (options: StatusReporterOptions): Repo
     if (!response.ok) return errors.recordProblem(response.problem);
     lastWrittenKey = key;
     if (taken !== null)
-      await options.met({ kind: 'status', deployment: formatReportTargetName(target), taken, own: context });
+      await options.onOtherCluster({ kind: 'status', deployment: formatReportTargetName(target), taken, own: context });
   };
   const getSubmitter = createWriterPerStatus(write);
   const updateStatus = async (subject: ReportSubject): Promise<void> => {

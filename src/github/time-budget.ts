@@ -31,11 +31,11 @@ export const GITHUB_TIME_LIMITS: GitHubTimeLimits = {
  */
 export interface GitHubTimeouts {
   /** Runs `work` with the short timeouts, because the job is blocked until it finishes. */
-  during<Value>(work: () => Promise<Value>): Promise<Value>;
+  withShortTimeouts<Value>(work: () => Promise<Value>): Promise<Value>;
   isAwaited(): boolean;
   /** Sends one request, with a signal that aborts when the request times out. */
   request<Value>(send: (signal: AbortSignal) => Promise<Value>): Promise<Value>;
-  answered(): void;
+  onResponse(): void;
   /** Returns how long the job has been blocked since GitHub's last response. */
   silentMs(): Ms;
 }
@@ -85,11 +85,11 @@ export const createGitHubTimeouts = (
       accumulateBlockedTime();
       return silentMs;
     },
-    answered: () =>
+    onResponse: () =>
       updateAndReschedule(() => {
         silentMs = 0;
       }),
-    during: async (work) => {
+    withShortTimeouts: async (work) => {
       updateAndReschedule(() => {
         for (const request of requests) request.wasSentInBackground = true;
         blockedCallerCount += 1;

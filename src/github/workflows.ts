@@ -189,7 +189,7 @@ export const readDispatchableRef = (environment: EnvironmentVariables): string |
 /** No branch can have this name (see git-check-ref-format), so a dispatch on it never starts a run. */
 const INVALID_REF = 'canary-rollout..nowhere';
 
-interface WorkflowFinder extends Pick<Workflows, 'find' | 'lack'> {
+interface WorkflowFinder extends Pick<Workflows, 'find' | 'explainCannotDispatch'> {
   /** Returns the inputs that the workflow declares on that branch or tag, or null if its file cannot be read. */
   fetchDeclaredInputs(file: string, ref: string): Promise<readonly string[] | null>;
 }
@@ -251,7 +251,7 @@ const createWorkflowFinder = ({ client, repository, ref, parse }: WorkflowFinder
       }
       return { kind: 'there', ref: branch, file: parse(defaultBranchText.value), isDisabled };
     },
-    lack: async (file) => {
+    explainCannotDispatch: async (file) => {
       const response = await client.call('POST /repos/{owner}/{repo}/actions/workflows/{workflow_id}/dispatches', {
         owner,
         repo,

@@ -1,3 +1,4 @@
+import { stripImageTagAndDigest } from '../kube/objects/image-name.ts';
 import { DEPLOYMENT } from '../kube/objects/objects.ts';
 import {
   getFieldKey,
@@ -13,7 +14,7 @@ import {
   type SourceObject,
 } from './read/field.ts';
 import { isSourceOfKind } from './read/sources.ts';
-import { buildImageInputRow, type MigrationContext, type SourceRelease, stripImageTagAndDigest } from './release.ts';
+import { buildImageInputRow, type MigrationContext, type SourceRelease } from './release.ts';
 import {
   applyFieldMappings,
   buildChangedRow,

@@ -1,4 +1,5 @@
 import type { AdapterCatalog } from '../config/release/routes.ts';
+import { stripImageTagAndDigest } from '../kube/objects/image-name.ts';
 import { DEPLOYMENT } from '../kube/objects/objects.ts';
 import {
   getRootField,
@@ -56,9 +57,6 @@ export const buildIncompleteObjectRow = (field: SourceField, missingField: strin
   );
 
 const IMAGE_REPOSITORY_PATTERN = /^[a-z0-9][\w.:/-]*$/;
-
-/** Removes the tag and the digest from an image reference. */
-export const stripImageTagAndDigest = (image: string): string => image.replace(/@.*/, '').replace(/:[^:/]*$/, '');
 
 /** Builds the `image` input from the pod template's image repository, tagged with the commit SHA. */
 export const buildImageInputRow = (field: SourceField, template: SourceField | null, name: string): ConversionRow => {

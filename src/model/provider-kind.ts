@@ -48,7 +48,7 @@ export interface ProviderKind extends TimeBuckets {
   /** The provider's own keys in `store-settings`, in addition to `bucket` and `delay`. */
   readonly settings: Readonly<Record<string, ProviderSetting>>;
   /** Builds the provider's default URL. If unset, the `store-url` input is required. */
-  readonly url?: (settings: ProviderSettings) => string;
+  readonly buildDefaultUrl?: (settings: ProviderSettings) => string;
   /**
    * True if the provider can be queried with GET requests alone, and can therefore be reached through the API server's
    * service proxy.
@@ -70,11 +70,11 @@ export interface ProviderKind extends TimeBuckets {
   /** Returns true for a query that must be sent in a request of its own. */
   readonly isAlone?: (query: ProviderQuery) => boolean;
   /** Returns a definite error in a query as the user wrote it, together with a fix. Returns null if there is none. */
-  readonly problemOf?: (query: ProviderQuery) => string | null;
+  readonly findQueryError?: (query: ProviderQuery) => string | null;
   /**
    * Returns a warning about a likely mistake in a query, or null. The second argument has the queries of all metrics.
    */
-  readonly warningOf?: (query: ProviderQuery, allQueries: readonly ProviderQuery[]) => string | null;
+  readonly findQueryWarning?: (query: ProviderQuery, allQueries: readonly ProviderQuery[]) => string | null;
 }
 
 /** Groups the queries of one poll into as few requests as the metrics provider allows. */

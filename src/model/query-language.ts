@@ -6,7 +6,7 @@ export interface QueryLanguage {
   /** The characters that open and close a string. */
   readonly quotes: string;
   /** Formats a name for use outside of quotes. Unset if an unquoted name would be parsed as syntax. */
-  readonly bare?: (name: string) => string;
+  readonly formatUnquoted?: (name: string) => string;
   /** How the language writes regular expressions. Unset if it has none. */
   readonly pattern?: {
     /**
@@ -114,7 +114,8 @@ export const findPlaceholderError = (language: QueryLanguage, text: string, use:
   const placeholderText = `\`{{${use.name}}}\``;
   if (pattern !== null) return null;
   if (use.name !== 'pods') {
-    const lacksQuotes = !isQuoted && language.bare === undefined && VERSION_SPECIFIC_PLACEHOLDERS.includes(use.name);
+    const lacksQuotes =
+      !isQuoted && language.formatUnquoted === undefined && VERSION_SPECIFIC_PLACEHOLDERS.includes(use.name);
     return lacksQuotes ? `${placeholderText} must be quoted` : null;
   }
   if (!isQuoted && language.barePods !== undefined) return null;
@@ -137,7 +138,7 @@ export const findPlaceholderWarning = (language: QueryLanguage, text: string, us
     return `${placeholderText} is a regular expression, and matches nothing where the query expects plain text. The usual form is ${example}`;
   }
   if (!VERSION_SPECIFIC_PLACEHOLDERS.includes(use.name)) {
-    if (use.name === 'window' || pattern !== null || isQuoted || language.bare !== undefined) return null;
+    if (use.name === 'window' || pattern !== null || isQuoted || language.formatUnquoted !== undefined) return null;
     return `${placeholderText} is not in quotes, so it is read as an identifier. Quote it if it is a value`;
   }
   const isPrefix =
@@ -163,7 +164,7 @@ const formatPlaceholderValue = (
   value: string,
 ): string => {
   if (context.pattern === null) {
-    const formatUnquoted = name === 'pods' ? language.barePods : language.bare;
+    const formatUnquoted = name === 'pods' ? language.barePods : language.formatUnquoted;
     if (context.isQuoted) return name === 'pods' ? `(${value})` : value;
     return formatUnquoted?.(value) ?? value;
   }

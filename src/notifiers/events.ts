@@ -23,7 +23,7 @@ export const cloudEventsTarget: NotificationTarget = {
     const options = { headers: extraHeaders, type: 'application/cloudevents+json; charset=utf-8' };
     return async (notification, outbox) => {
       for (const event of notification.moments)
-        await outbox.once(event.key, () => outbox.post(url, buildCloudEvent(notification, event), options));
+        await outbox.sendOnce(event.key, () => outbox.post(url, buildCloudEvent(notification, event), options));
     };
   },
 };

@@ -57,7 +57,7 @@ export const grafanaTarget: NotificationTarget = {
     const headers = [['authorization', `Bearer ${token}`]] as const;
     return async (notification, outbox) => {
       for (const event of notification.moments)
-        await outbox.once(event.key, async () => {
+        await outbox.sendOnce(event.key, async () => {
           const { id } = parseJsonObject(
             await outbox.post(url, buildGrafanaAnnotation(notification, event), { headers }),
           );

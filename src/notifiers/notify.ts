@@ -54,7 +54,7 @@ const createDeliveryContext = (options: NotifierOptions): DeliveryContext => {
   });
   const warnDeliveryFailed = ({ name, title }: NotificationTarget, why: string): void =>
     warnOnce(name, `Could not notify ${title}: ${why}. The release is not affected.`);
-  return { receivers, http: options.http, clock: options.clock, complain: warnDeliveryFailed };
+  return { receivers, http: options.http, clock: options.clock, reportFailure: warnDeliveryFailed };
 };
 
 /**

@@ -3,7 +3,7 @@
  * https://github.com/PagerDuty/developer-docs
  */
 
-import { getInputDefinition } from '../config/inputs/inputs.ts';
+import { DEFAULT_PAGERDUTY_URL } from '../config/inputs/notifier-inputs.ts';
 import {
   formatDeploymentPath,
   isFinalOrHaltedEvent,
@@ -14,7 +14,6 @@ import type { NotificationTarget } from '../ports/notification-target.ts';
 import { truncateWithEllipsis } from '../report/escape.ts';
 
 const MAX_SUMMARY_LENGTH = 1_024;
-const DEFAULT_EVENTS_URL = getInputDefinition('pagerduty-url').defaultValue;
 
 const buildPagerDutyChangeEvent = (facts: ReleaseFacts, event: ReleaseEvent): object => {
   const { id, fromImages, toImages, repository, commit, environment, reason, runUrl } = facts;
@@ -34,13 +33,13 @@ export const pagerDutyTarget: NotificationTarget = {
   name: 'pagerduty',
   title: 'PagerDuty',
   advice: 'Check that `pagerduty-key` is the integration key of a service, and that `pagerduty-url` matches its region',
-  open: ({ values: { 'pagerduty-key': key, 'pagerduty-url': address = DEFAULT_EVENTS_URL } }) => {
+  open: ({ values: { 'pagerduty-key': key, 'pagerduty-url': address = DEFAULT_PAGERDUTY_URL } }) => {
     if (key === undefined) return null;
     // PagerDuty's integration page shows the URL for alerts next to the URL for change events, so either is accepted.
     const url = `${address.replace(/(?:\/v2(?:\/change)?\/enqueue)?\/*$/, '')}/v2/change/enqueue`;
     return async ({ facts, moments }, outbox) => {
       for (const event of moments.filter((moment) => moment.kind === 'started' || isFinalOrHaltedEvent(moment)))
-        await outbox.once(event.key, () =>
+        await outbox.sendOnce(event.key, () =>
           outbox.post(url, { routing_key: key, ...buildPagerDutyChangeEvent(facts, event) }),
         );
     };

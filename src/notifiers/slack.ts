@@ -3,7 +3,7 @@
  * follow @slack/types 3.2.0, block-kit/block-elements.d.ts.
  */
 
-import { getInputDefinition } from '../config/inputs/inputs.ts';
+import { DEFAULT_SLACK_API_URL } from '../config/inputs/notifier-inputs.ts';
 import { type NotificationBlock, type TextSpan, toPlainTextLine } from '../model/notification.ts';
 import type { NotificationOutbox, NotificationTarget } from '../ports/notification-target.ts';
 import { createTextSpan } from '../report/notification/blocks.ts';
@@ -144,11 +144,7 @@ export const slackBotTarget: NotificationTarget = {
   title: 'Slack',
   advice: TOKEN_ADVICE,
   open: ({ values }) => {
-    const {
-      'slack-token': token,
-      'slack-channel': channel,
-      'slack-url': api = getInputDefinition('slack-url').defaultValue,
-    } = values;
+    const { 'slack-token': token, 'slack-channel': channel, 'slack-url': api = DEFAULT_SLACK_API_URL } = values;
     if (token === undefined || channel === undefined) return null;
     return createChatNotifier(createSlackBotClient(api, token, channel, values['slack-mention']));
   },

@@ -46,7 +46,7 @@ export interface Tools {
   /** Reads a path relative to the workspace. Returns null if it is neither a folder nor a regular file. */
   readPath(path: string): { readonly kind: 'folder' } | { readonly kind: 'file'; readonly content: Uint8Array } | null;
   /** Loads the manifests at a path, which may be a file, a folder or a glob pattern. */
-  manifests(path: string): ManifestFiles;
+  loadManifests(path: string): ManifestFiles;
 }
 
 /** Runs the parts of a release that go beyond the canary's Deployment: Helm, applied manifests and followers. */
@@ -65,5 +65,5 @@ export interface ApplicationDriver {
    */
   restoreEnv(rollout: Rollout): Promise<WriteOutcome | null>;
   /** Explains why this job cannot promote the rollout. Returns null if it can. */
-  lacks(rollout: Rollout): Promise<string | null>;
+  explainCannotPromote(rollout: Rollout): Promise<string | null>;
 }

@@ -132,11 +132,11 @@ export interface Cluster {
     signal: AbortSignal,
   ): Promise<CallResult<readonly (readonly string[])[]>>;
   /** Lists all kinds that the cluster serves in these API versions. An API version that is not served adds none. */
-  kinds(apiVersions: readonly string[], signal: AbortSignal): Promise<CallResult<readonly ServedKind[]>>;
+  listKinds(apiVersions: readonly string[], signal: AbortSignal): Promise<CallResult<readonly ServedKind[]>>;
   /**
    * Reads the last lines of a container's log, optionally limited to the last `seconds`. Treat the text as untrusted.
    */
-  logs(
+  readLogs(
     pod: ObjectRef,
     container: string,
     lines: number,

@@ -54,30 +54,30 @@ export interface ExternalController {
    */
   owns(object: KubeObject): boolean;
   /** Returns the object whose `spec.template` the controller releases. */
-  holder(snapshot: ControllerSnapshot): ObjectRef;
+  getTemplateOwner(snapshot: ControllerSnapshot): ObjectRef;
   /**
    * Lists the objects that the other methods need, in addition to the one with the pod template. It is called again
    * after each read, until it returns nothing new.
    */
-  reads(snapshot: ControllerSnapshot): readonly ReadRef[];
+  listReads(snapshot: ControllerSnapshot): readonly ReadRef[];
   /** Returns optional lists that only add detail to a report. RBAC may forbid reading them. */
-  details(snapshot: ControllerSnapshot): readonly ListRef[];
+  listOptionalReads(snapshot: ControllerSnapshot): readonly ListRef[];
   /** Returns the findings that prevent a release from starting. */
-  obstacles(snapshot: ControllerSnapshot): readonly Finding[];
-  steps(snapshot: ControllerSnapshot): readonly ControllerStep[];
+  checkCanStart(snapshot: ControllerSnapshot): readonly Finding[];
+  listSteps(snapshot: ControllerSnapshot): readonly ControllerStep[];
   /** Returns how long the controller may take to notice a change. */
   paceMs(snapshot: ControllerSnapshot): Ms;
-  arms(snapshot: ControllerSnapshot): Readonly<Record<VersionRole, ControllerVersion>>;
+  readVersions(snapshot: ControllerSnapshot): Readonly<Record<VersionRole, ControllerVersion>>;
   /** Returns the value of the `{{route}}` placeholder in queries. */
-  route(snapshot: ControllerSnapshot): string;
-  baseline(snapshot: ControllerSnapshot): FollowedRevision['baseline'];
+  getRoutePlaceholder(snapshot: ControllerSnapshot): string;
+  readBaseline(snapshot: ControllerSnapshot): FollowedRevision['baseline'];
   /**
    * Returns true if the pod template seems to have a change that the controller's status does not show yet. The
    * controller will detect it at its next interval.
    */
   mayHaveMissed?(snapshot: ControllerSnapshot): boolean;
   /** Returns the revision annotation for a pod template with these images. `id` is unique to this release. */
-  markFor(snapshot: ControllerSnapshot, images: FollowedRevision['images'], id: string): string | null;
+  buildRevisionAnnotation(snapshot: ControllerSnapshot, images: FollowedRevision['images'], id: string): string | null;
   /**
    * Reads the controller's status for this revision. A status that refers to another revision is never attributed to
    * this one.
@@ -87,7 +87,7 @@ export interface ExternalController {
    * Returns the API requests that carry out a command, in order, or none if it is already in effect. Fails with a
    * sentence if the controller cannot carry it out.
    */
-  steer(snapshot: ControllerSnapshot, command: CommandName): Result<readonly WriteRequest[], string>;
+  planCommand(snapshot: ControllerSnapshot, command: CommandName): Result<readonly WriteRequest[], string>;
   /**
    * Returns the API requests that remove a command's changes from the object's spec, so that they do not affect the
    * next release.

@@ -12,7 +12,7 @@ export type LoadTarget =
 /** Sends the generated requests of the `load` input, with the URL, headers and bodies that this job was given. */
 export interface LoadSender {
   /** Describes the inputs that this job is missing to send the planned load. Returns null if none are missing. */
-  lacks(load: PlannedLoad): string | null;
+  describeMissingInputs(load: PlannedLoad): string | null;
   /** Sends one request, without retries. `request` is its index in the planned load. The promise never rejects. */
   send(
     load: PlannedLoad,

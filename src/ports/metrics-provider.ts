@@ -24,14 +24,14 @@ export interface MetricsProvider {
    * Returns the raw points of counter and latency queries from before the rollout, as far as the provider retains them.
    * A provider without history returns `no-data`, and other kinds of query get no sample. The promise never rejects.
    */
-  history(queries: readonly BoundQuery[], from: Ms, to: Ms, signal: AbortSignal): Promise<readonly Sample[]>;
+  readHistory(queries: readonly BoundQuery[], from: Ms, to: Ms, signal: AbortSignal): Promise<readonly Sample[]>;
   /**
    * Determines which of stable's queries are also scraped directly from the pods from here on, in addition to the
    * metrics provider. Resolves to null if no query is for counters.
    */
   readonly readAhead?: (queries: readonly BoundQuery[], signal: AbortSignal) => Promise<DirectScrape | null>;
   /** Describes the inputs that the provider is missing to query these metrics. Returns null if none are missing. */
-  readonly lacks?: (metrics: readonly Pick<BoundQuery, 'endpoint'>[]) => string | null;
+  readonly describeMissingInputs?: (metrics: readonly Pick<BoundQuery, 'endpoint'>[]) => string | null;
   /**
    * Lists the provider's credentials that cannot be refreshed, with their expiry. The list is only known after `check`
    * has run.

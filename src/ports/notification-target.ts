@@ -42,7 +42,7 @@ export interface NotificationOutbox {
    * Calls `send`, unless this job or an earlier one already did for this key. A permanent failure logs a warning and
    * does not block other notifications.
    */
-  once(key: string, send: () => Promise<unknown>): Promise<void>;
+  sendOnce(key: string, send: () => Promise<unknown>): Promise<void>;
   /**
    * Values that are saved in the rollout state, which others can edit. Never store a secret here, and treat the values
    * as untrusted.

@@ -20,7 +20,7 @@ export interface Preset {
    * Returns variants that can only be derived from the routes, as they are before the rollout changes them. These
    * variants are tried first.
    */
-  readonly variantsOf?: (routes: readonly KubeObject[], target: Target) => readonly PresetVariant[];
+  readonly listRouteVariants?: (routes: readonly KubeObject[], target: Target) => readonly PresetVariant[];
   /**
    * A selector for stable's series that also include the canary's requests. `why` explains that no analysis is possible
    * if the provider has only these series.

@@ -15,7 +15,7 @@ export interface TrafficPathKind {
   readonly routesToService: TrafficRouter['routesToService'];
   readonly sharesSplit?: TrafficRouter['sharesSplit'];
   /** Returns true if the router would accept the object as a route to the Service. */
-  readonly splits: (object: KubeObject, service: ServiceHost) => boolean;
+  readonly canSplit: (object: KubeObject, service: ServiceHost) => boolean;
 }
 
 /** The input of the pre-flight cluster checks. They run after discovery, and before anything is written. */
@@ -24,7 +24,7 @@ export interface RuleContext {
   readonly target: Target;
   /** The rollout's plan, or null if none could be made. Findings that need a plan are then left for the next run. */
   readonly plan: Plan | null;
-  /** The fields that the router writes, as listed by `TrafficRouter.fields` and keyed by the route's `toCacheKey`. */
+  /** The fields that the router writes, as listed by `TrafficRouter.listWrittenFields` and keyed by the route's `toCacheKey`. */
   readonly fields: Readonly<Record<string, readonly string[]>>;
   /** Every route kind that a router handles and the cluster serves. */
   readonly paths: readonly TrafficPathKind[];
@@ -50,9 +50,9 @@ export interface ClusterCheck {
    * Returns the lists that the check needs, in addition to the workload's and router's objects in `cache`. The
    * namespace `''` lists the whole cluster.
    */
-  readonly reads: (context: RuleContext, cache: ObjectCache) => readonly ListRef[];
+  readonly listReads: (context: RuleContext, cache: ObjectCache) => readonly ListRef[];
   /** Returns lists that RBAC often forbids. If one is missing from `cache.lists`, `find` reports that itself. */
-  readonly optional?: (context: RuleContext, cache: ObjectCache) => readonly ListRef[];
+  readonly listOptionalReads?: (context: RuleContext, cache: ObjectCache) => readonly ListRef[];
   /** The RBAC permissions for the generated Role. All are `optional`, because a forbidden read is only reported. */
   readonly permissions: readonly Permission[];
   /**

@@ -98,12 +98,12 @@ export interface StateStore {
   /**
    * Yields each control command once, within 2 seconds of its annotation being set. Ends when the signal is aborted.
    */
-  commands(signal: AbortSignal): AsyncIterable<RolloutCommand>;
+  watchCommands(signal: AbortSignal): AsyncIterable<RolloutCommand>;
   /**
    * Returns the pending control command, and marks it as received in the cluster. The value is null if there is no
    * valid command.
    */
-  pending(signal: AbortSignal): Promise<CallResult<RolloutCommand | null>>;
+  takePendingCommand(signal: AbortSignal): Promise<CallResult<RolloutCommand | null>>;
   /** Stores a control command for the run that holds the lock. Returns `missing` if no rollout is open. */
   submitCommand(command: Omit<RolloutCommand, 'raw'>, signal: AbortSignal): Promise<CallResult<RolloutCommand>>;
   acknowledge(command: RolloutCommand, signal: AbortSignal): Promise<StateWriteResult>;

@@ -68,7 +68,7 @@ export interface PreviewCapability {
    * Returns the host and path at which the route exposes the Service, such as `shop.example/pay`. Returns null if the
    * route has no host.
    */
-  readonly address: (object: KubeObject, service: string) => string | null;
+  readonly findPublicAddress: (object: KubeObject, service: string) => string | null;
 }
 
 /**
@@ -113,7 +113,7 @@ export interface TrafficRouter {
    * Selects the objects that route traffic to the Service. `objects` holds all objects of the router's kinds in the
    * namespace.
    */
-  candidates(objects: readonly KubeObject[], service: StableService): readonly ObjectRef[];
+  selectRoutes(objects: readonly KubeObject[], service: StableService): readonly ObjectRef[];
   /**
    * Returns true if the object currently sends requests to the Service, even in a form that cannot be split. A backend
    * with weight 0 does not count. Returns null if this router does not handle the object.
@@ -134,7 +134,7 @@ export interface TrafficRouter {
    */
   readonly describeOtherController?: (object: KubeObject) => { readonly whose: string; readonly wayOut: string } | null;
   /** Lists everything that must be in the cache before the router's other methods are called. */
-  reads(target: Target): readonly ReadRef[];
+  listReads(target: Target): readonly ReadRef[];
   /**
    * Checks that the routes have a supported structure. It runs before the first write and after an outside change. With
    * `original`, it can distinguish newly added rules from rules that lost their canary backend.
@@ -142,19 +142,19 @@ export interface TrafficRouter {
   check(cache: ObjectCache, target: Target, original?: Json): readonly Finding[];
   /**
    * Records the fields that the rollout will change, before the first write. The result has a router-specific format,
-   * is saved in the state, and is passed to `plan` and `restore`.
+   * is saved in the state, and is passed to `planTraffic` and `restore`.
    */
-  original(cache: ObjectCache, target: Target): Json;
+  recordOriginal(cache: ObjectCache, target: Target): Json;
   /**
    * Reads the current traffic split from the routes. Fails with a message if a canary backend is missing or was edited,
    * or if the rules' weights disagree. With `original`, rules added during the rollout are ignored.
    */
-  current(cache: ObjectCache, target: Target, original?: Json): Result<Traffic, string>;
+  readTraffic(cache: ObjectCache, target: Target, original?: Json): Result<Traffic, string>;
   /**
    * Returns the API requests that set the desired traffic split, or none if it is already set. Each object gets one
    * patch with both weights, which tests its uid, generation, backend names and the lock holder's fencing token.
    */
-  plan(
+  planTraffic(
     cache: ObjectCache,
     target: Target,
     desiredTraffic: Traffic,
@@ -204,13 +204,13 @@ export interface TrafficRouter {
    */
   readonly findGranularityLimit?: (cache: ObjectCache, target: Target) => GranularityLimit | null;
   /**
-   * Lists the fields that `plan` writes, such as `spec.rules[0].backendRefs[].weight`, for display. The result is keyed
+   * Lists the fields that `planTraffic` writes, such as `spec.rules[0].backendRefs[].weight`, for display. The result is keyed
    * by `toCacheKey`.
    */
-  fields(cache: ObjectCache, target: Target): Readonly<Record<string, readonly string[]>>;
+  listWrittenFields(cache: ObjectCache, target: Target): Readonly<Record<string, readonly string[]>>;
   /**
-   * Lists the objects that the router creates next to the user's routes, based only on the target. `plan` creates them,
-   * `restore` deletes them, and `reads` includes them. They carry both fencing tokens and the managed-by label.
+   * Lists the objects that the router creates next to the user's routes, based only on the target. `planTraffic` creates them,
+   * `restore` deletes them, and `listReads` includes them. They carry both fencing tokens and the managed-by label.
    */
-  readonly creates?: (target: Target) => readonly ObjectRef[];
+  readonly listCreatedObjects?: (target: Target) => readonly ObjectRef[];
 }

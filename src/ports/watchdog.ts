@@ -42,18 +42,18 @@ export interface WatchdogPods {
  */
 export interface Watchdog {
   /**
-   * The RBAC permissions that the runner needs in the rollout's namespace. `role` has those of the watchdog Job itself.
+   * The RBAC permissions that the runner needs in the rollout's namespace. `formatRole` has those of the watchdog Job itself.
    */
   readonly permissions: readonly Permission[];
   /** Returns the reference to the watchdog Job, which is named `<deployment>-canary-watchdog`. */
-  ref(target: Target): ObjectRef;
+  getJobRef(target: Target): ObjectRef;
   /** Lists the objects that the other methods need in the cache: the watchdog Job and the state ConfigMap. */
-  reads(target: Target): readonly ObjectRef[];
+  listReads(target: Target): readonly ObjectRef[];
   /**
    * Returns the API requests that create the Job, even if one exists. `stateUid` is the uid of the ConfigMap that owns
    * it. Returns none if neither the plan nor this job configures a watchdog.
    */
-  creation(orders: WatchdogOrders, stateUid: string): readonly WriteRequest[];
+  planCreation(orders: WatchdogOrders, stateUid: string): readonly WriteRequest[];
   /**
    * Returns the API requests that start the watchdog, replacing a dead Job or one from an earlier rollout. Returns none
    * if it is running, there is no state to watch, or no watchdog is configured.
@@ -62,12 +62,14 @@ export interface Watchdog {
   /** Returns the API requests that delete the watchdog Job, with preconditions. Returns none if it is already gone. */
   remove(cache: ObjectCache, target: Target): readonly WriteRequest[];
   /** Reads the watchdog's health from the Job's status. A Job left by an earlier rollout counts as `absent`. */
-  health(cache: ObjectCache, target: Target): WatchdogHealth;
+  readHealth(cache: ObjectCache, target: Target): WatchdogHealth;
   /** Reports whether a newly started watchdog has read the Lease, and the reason if it has not. */
-  startup(plan: Plan, health: WatchdogHealth, pods: WatchdogPods): StageProgress;
+  readStartupProgress(plan: Plan, health: WatchdogHealth, pods: WatchdogPods): StageProgress;
   /**
    * Returns the Role and RoleBinding that the watchdog's ServiceAccount needs, as YAML. Returns null if no watchdog is
    * configured.
    */
-  role(plan: Pick<Plan, 'target'> & { readonly watchdog: { readonly serviceAccount: string } | null }): string | null;
+  formatRole(
+    plan: Pick<Plan, 'target'> & { readonly watchdog: { readonly serviceAccount: string } | null },
+  ): string | null;
 }

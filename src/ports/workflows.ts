@@ -37,7 +37,7 @@ export interface Workflows {
    * Explains why this job may not start workflows, without starting one. Returns null if it may, or if GitHub did not
    * reveal that.
    */
-  lack(file: string): Promise<string | null>;
+  explainCannotDispatch(file: string): Promise<string | null>;
   /** True if a workflow run can only be found when its `run-name` contains the request's id. */
   readonly needsRunName: boolean;
   /** Starts a workflow run, unless one already exists for this request. */

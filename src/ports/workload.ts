@@ -74,7 +74,7 @@ export interface Workload {
    * Returns the write that gives stable the manifest's pod template, or that creates a missing Deployment. A dry run of
    * it returns the template with the API server's defaults. `write` is null if the version is not a manifest.
    */
-  offer(
+  planManifestWrite(
     cache: ObjectCache,
     request: WorkloadRequest,
   ): { readonly write: WriteRequest | null; readonly findings: readonly Finding[] };
@@ -84,7 +84,7 @@ export interface Workload {
    */
   sameNameWorkloads(request: WorkloadRequest): readonly ObjectRef[];
   /** Lists the names of the Services that select stable's pods, except those that this rollout created. */
-  services(cache: ObjectCache, request: WorkloadRequest): readonly string[];
+  listServices(cache: ObjectCache, request: WorkloadRequest): readonly string[];
   /**
    * Resolves the Service, labels and names of the rollout, and reports every reason not to start. If a finding is an
    * error, `target` must not be used.
@@ -113,12 +113,12 @@ export interface Workload {
    * Lists the reads that the methods below need. If `pods` is true, it includes the pods, for their errors and
    * imageIDs.
    */
-  reads(target: Target, pods: boolean): readonly ReadRef[];
+  listReads(target: Target, pods: boolean): readonly ReadRef[];
   /**
    * Returns the API requests that bring the workload to this stage, or none if it is already there. They never change
    * anything that the rollout does not own.
    */
-  plan(
+  planStage(
     cache: ObjectCache,
     target: Target,
     stage: WorkloadStage,
@@ -133,13 +133,13 @@ export interface Workload {
    * Describes the outside changes that this stage leaves in place, based on the same cache that the stage was planned
    * from.
    */
-  notes?(cache: ObjectCache, target: Target, stage: WorkloadStage): readonly string[];
+  describeKeptChanges?(cache: ObjectCache, target: Target, stage: WorkloadStage): readonly string[];
   /**
    * Computes the peak capacity that the plan uses at one time, or null if it cannot be determined. `cache` may hold the
    * sample pod from the admission dry run.
    */
-  peak(cache: ObjectCache, plan: Plan): PeakResources | null;
-  progress(cache: ObjectCache, target: Target, stage: WorkloadStage): StageProgress;
+  computePeakResources(cache: ObjectCache, plan: Plan): PeakResources | null;
+  readProgress(cache: ObjectCache, target: Target, stage: WorkloadStage): StageProgress;
   observe(cache: ObjectCache, target: Target): Readonly<Record<VersionRole, VersionStatus | null>>;
   /**
    * Returns each version's RE2 pattern for `{{pods}}`, built from its ReplicaSets' names. It lists exact pod names if a
@@ -152,7 +152,7 @@ export interface Workload {
    */
   isAsleep?(cache: ObjectCache, target: Target, arm: VersionRole): boolean;
   /** Returns the list request that selects exactly the pods of one version. */
-  podsOf(cache: ObjectCache, target: Target, arm: VersionRole): ListRef;
+  getPodsRef(cache: ObjectCache, target: Target, arm: VersionRole): ListRef;
   /**
    * Explains why stable cannot be updated to the new version now, or returns null if it can. Unset if stable is never
    * updated.
@@ -161,14 +161,14 @@ export interface Workload {
   /** Lists the names of stable's revisions that run the released version. */
   revisionsOfRelease?(cache: ObjectCache, target: Target): readonly string[];
   /** Returns the reference to the workload that the user releases. */
-  stable(namespace: string, name: string): ObjectRef;
+  getStableRef(namespace: string, name: string): ObjectRef;
   /** Returns the reference to the object that runs the canary's pods. */
-  canary(target: Target): ObjectRef;
+  getCanaryRef(target: Target): ObjectRef;
   /**
    * Lists the existing objects that must be given fencing tokens. Objects that the rollout creates have them from the
    * start.
    */
-  marked(target: Target): readonly ObjectRef[];
+  listFencedObjects(target: Target): readonly ObjectRef[];
   /** Lists the cached pods of one version, newest first, for reading their logs. */
-  pods(cache: ObjectCache, target: Target, arm: VersionRole): readonly KubeObject[];
+  listPods(cache: ObjectCache, target: Target, arm: VersionRole): readonly KubeObject[];
 }

@@ -218,7 +218,7 @@ export const checkMissingRoutes = (
 /** Adds the chosen routes to the target, and the objects that the router creates next to them. */
 export const withRoutes = (unroutedTarget: UnroutedTarget, { router, routes }: RouteSelection): Target => {
   const target: Target = { ...unroutedTarget, router: router.name, routes };
-  const createdRefs = router.creates?.(target) ?? [];
+  const createdRefs = router.listCreatedObjects?.(target) ?? [];
   return createdRefs.length === 0 ? target : { ...target, made: createdRefs };
 };
 
@@ -234,7 +234,7 @@ interface ServiceInferenceInput {
 interface RouteSource {
   readonly path: TrafficPathKind;
   readonly ref: ReadRef;
-  readonly objects: (cache: ObjectCache) => readonly KubeObject[];
+  readonly listObjects: (cache: ObjectCache) => readonly KubeObject[];
 }
 
 /** Returns the routes that the user named, or else the lists that route discovery searches. */
@@ -247,7 +247,7 @@ const listRouteSources = (
   if (choice?.kind !== 'objects' || router === null)
     return paths.map((path) => {
       const ref = createListRef(path.type, namespace);
-      return { path, ref, objects: (cache) => getCachedList(cache, ref) };
+      return { path, ref, listObjects: (cache) => getCachedList(cache, ref) };
     });
   const sources: RouteSource[] = [];
   for (const { kind: alias, name, namespace: routeNamespace } of choice.routes) {
@@ -255,7 +255,11 @@ const listRouteSources = (
     const path = paths.find((pathKind) => pathKind.router === router.name && pathKind.type.kind === kind);
     if (path === undefined) continue;
     const ref = createObjectRef(path.type, routeNamespace ?? namespace, name);
-    sources.push({ path, ref, objects: (cache) => [getCachedObject(cache, ref)].filter((object) => object !== null) });
+    sources.push({
+      path,
+      ref,
+      listObjects: (cache) => [getCachedObject(cache, ref)].filter((object) => object !== null),
+    });
   }
   return sources;
 };
@@ -270,7 +274,7 @@ export const withInferredService = async (
   discoveryCache: ObjectCache,
 ): Promise<WorkloadRequest> => {
   const { namespace, service, unit } = request;
-  const names = service === null && unit === 'requests' ? input.workload.services(discoveryCache, request) : [];
+  const names = service === null && unit === 'requests' ? input.workload.listServices(discoveryCache, request) : [];
   if (names.length < 2) return request;
   const sources = listRouteSources(input, input.spec.route, namespace);
   const responses = await Promise.all(
@@ -284,16 +288,18 @@ export const withInferredService = async (
     test: (path: TrafficPathKind, object: KubeObject, service: ServiceHost) => boolean,
   ): readonly string[] =>
     names.filter((name) =>
-      sources.some(({ path, objects }) => objects(cache).some((object) => test(path, object, { namespace, name }))),
+      sources.some(({ path, listObjects }) =>
+        listObjects(cache).some((object) => test(path, object, { namespace, name })),
+      ),
     );
   // A route left over from Argo Rollouts has two Services that select the same pods. The Service with weight 0 is not
   // stable's.
   const [activeService, ...otherActiveServices] = filterServiceNames(
-    (path, object, host) => path.splits(object, host) && path.routesToService(object, host) === true,
+    (path, object, host) => path.canSplit(object, host) && path.routesToService(object, host) === true,
   );
   if (activeService !== undefined && otherActiveServices.length === 0) return { ...request, service: activeService };
   const routedServices = filterServiceNames(
-    (path, object, host) => path.splits(object, host) || path.routesToService(object, host) === true,
+    (path, object, host) => path.canSplit(object, host) || path.routesToService(object, host) === true,
   );
   // A header rule for testers may still reference `web-canary` next to `web`. The `-canary` Service is not stable's.
   const [firstService, ...otherServices] = routedServices.filter(

@@ -68,13 +68,13 @@ export const buildPlannedWrites = ({
   plan,
 }: DryRunInput): { readonly requests: readonly WriteRequest[]; readonly findings: readonly Finding[] } => {
   const { target, original, steps } = plan;
-  const results = listWorkloadStages(plan).map((stage) => workload.plan(seen, target, stage, guard));
+  const results = listWorkloadStages(plan).map((stage) => workload.planStage(seen, target, stage, guard));
   // A selector switch writes nothing at weight 0, so the dry run uses its last step.
   const step = target.selectors === undefined ? steps[0] : steps.at(-1);
   // When traffic is split by pod count, the weight is the size of the canary Deployment, which does not exist yet.
   if (plan.abilities.unit !== 'pods' && step !== undefined) {
     const traffic = { ...toWeightOnlyTraffic(step.weight), cohort: target.preview?.cohort ?? null };
-    results.push(router.plan(seen, target, traffic, guard, original));
+    results.push(router.planTraffic(seen, target, traffic, guard, original));
   }
   const writes: WriteRequest[] = [];
   const findings: Finding[] = [];
@@ -82,7 +82,7 @@ export const buildPlannedWrites = ({
     if (result.ok) writes.push(...result.value);
     else findings.push(createFinding('route-write-impossible', 'plan', result.problem));
   }
-  const claims = [...target.routes, ...workload.marked(target)]
+  const claims = [...target.routes, ...workload.listFencedObjects(target)]
     .map((ref) => buildClaimRequest(seen, ref, [guard.holder, guard.wayBack]))
     .filter((request) => request !== null);
   const requests = [
@@ -120,9 +120,9 @@ export const dryRunPlannedWrites = async (input: DryRunInput, signal: AbortSigna
     const { findings, isTransient } = await sendDryRunRequests({ ...input, seen }, signal);
     if (!isTransient || attempt === MAX_DRY_RUN_ATTEMPTS || signal.aborted) return findings;
     const refs = [
-      ...router.reads(plan.target),
+      ...router.listReads(plan.target),
       ...listRouterCreatedRefs(plan.target),
-      ...workload.reads(plan.target, true),
+      ...workload.listReads(plan.target, true),
     ];
     const reread = await readObjectsIntoCache(cluster, refs, signal);
     if (reread.kind === 'read') seen = mergeCaches(seen, reread.cache);
@@ -194,7 +194,7 @@ const checkAdmissionRewritesTemplate = (
   const stage: WorkloadStage = getWorkloadKind(plan.target).updatesStable
     ? { kind: 'update-stable' }
     : { kind: 'canary', replicas: 1 };
-  const update = workload.plan(seen, plan.target, stage, guard);
+  const update = workload.planStage(seen, plan.target, stage, guard);
   const [request] = update.ok ? update.value : [];
   const response =
     responses[requests.findIndex((candidate) => toCanonicalJson(candidate) === toCanonicalJson(request))];
@@ -203,7 +203,7 @@ const checkAdmissionRewritesTemplate = (
     objects: new Map([[toCacheKey(request.ref), response.value]]),
     lists: new Map(),
   });
-  const remainingWrites = workload.plan(cacheAfterWrite, plan.target, stage, guard);
+  const remainingWrites = workload.planStage(cacheAfterWrite, plan.target, stage, guard);
   if (!remainingWrites.ok || remainingWrites.value.length === 0) return [];
   return [
     createFinding(
@@ -233,7 +233,7 @@ const checkAdmissionRewritesRoute = (
   }
   if (createdObjects.size === 0) return [];
   const cacheAfterWrite = mergeCaches(seen, { objects: createdObjects, lists: new Map() });
-  const currentTraffic = router.current(cacheAfterWrite, plan.target, plan.original);
+  const currentTraffic = router.readTraffic(cacheAfterWrite, plan.target, plan.original);
   if (currentTraffic.ok) return [];
   return [
     createFinding(

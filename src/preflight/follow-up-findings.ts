@@ -51,7 +51,7 @@ export const checkRouteToConflictingService = async (
   )
     return [];
   const target = withRoutes(unroutedTarget, selection);
-  const readResult = await readObjectsIntoCache(cluster, selection.router.reads(target), signal);
+  const readResult = await readObjectsIntoCache(cluster, selection.router.listReads(target), signal);
   if (readResult.kind === 'failed') return [];
   return selection.router
     .check(mergeCaches(discoveryCache, readResult.cache), target)
@@ -143,7 +143,7 @@ export const findRouteIndependentErrors = async (
   const { cluster, spec, paths, signal } = input;
   if (unroutedTarget === null) return [];
   const target: Target = { ...unroutedTarget, router: '', routes: [] };
-  const readResult = await readObjectsIntoCache(cluster, input.workload.reads(target, true), signal);
+  const readResult = await readObjectsIntoCache(cluster, input.workload.listReads(target, true), signal);
   if (readResult.kind === 'failed') return [];
   const checks = input.checks.filter(({ withoutRoute }) => withoutRoute === true);
   const context: RuleContext = { spec, target, plan: null, fields: {}, paths };

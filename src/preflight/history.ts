@@ -34,7 +34,7 @@ export const readMetricHistory = async (
   for (let end = to; end > from && progress.some(({ needsOlderChunk }) => needsOlderChunk); end -= HISTORY_CHUNK_MS) {
     const pendingQueries = progress.filter(({ needsOlderChunk }) => needsOlderChunk).map(({ query }) => query);
     const chunkSamples = await raceWithAbort(
-      provider.history(pendingQueries, Math.max(from, end - HISTORY_CHUNK_MS), end, deadline),
+      provider.readHistory(pendingQueries, Math.max(from, end - HISTORY_CHUNK_MS), end, deadline),
       deadline,
     );
     if (chunkSamples === null) {

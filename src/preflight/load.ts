@@ -88,7 +88,7 @@ const sendTrialRequestsToStable = async (
   load: PlannedLoad,
   cache: ObjectCache,
 ): Promise<readonly LoadTrial[]> => {
-  const podList = load.hasUrl ? null : await cluster.list(workload.podsOf(cache, target, 'stable'), signal);
+  const podList = load.hasUrl ? null : await cluster.list(workload.getPodsRef(cache, target, 'stable'), signal);
   const pod =
     podList?.kind === 'ok'
       ? podList.value.find((candidate) => isReadyConditionTrue(candidate) && !candidate.metadata.deletionTimestamp)

@@ -254,7 +254,7 @@ const buildWatchdogRbacYaml = (
   const { serviceAccount } = spec.watchdog;
   const serviceAccountManifest = `# The watchdog has its own ServiceAccount.\n${formatServiceAccountYaml(serviceAccount, namespace)}---\n`;
   if (target !== null && chosen !== null)
-    return `${serviceAccountManifest}${watchdog.role({ target, watchdog: spec.watchdog })}`;
+    return `${serviceAccountManifest}${watchdog.formatRole({ target, watchdog: spec.watchdog })}`;
   const statePermission = { name: buildStateObjectName(spec.deployment), verbs: ['get'], why: '' };
   const patchedResources: readonly Pick<Permission, 'group' | 'resource' | 'namespace'>[] =
     spec.route?.kind === 'replicas'

@@ -24,7 +24,7 @@ const toPathKind = ({ router, kind, word }: RouterKind, apiVersion: string): Tra
   word,
   routesToService: (object, service) => router.routesToService(object, service),
   ...(router.sharesSplit === undefined ? {} : { sharesSplit: router.sharesSplit }),
-  splits: (object, service) => router.candidates([object], service).length > 0,
+  canSplit: (object, service) => router.selectRoutes([object], service).length > 0,
 });
 
 /**

@@ -41,7 +41,7 @@ export const buildPlanDetails = async (preflight: ReadyPreflight, input: PlanDet
   const { plan, findings, router, seen, permissions } = preflight;
   const guard = createFencingGuard(plan.target.namespace, plan.target.deployment, 'plan', plan.target.rolloutId);
   const { requests } = buildPlannedWrites({ ...input, router, guard, seen, plan });
-  const routerFields = router.fields(seen, plan.target);
+  const routerFields = router.listWrittenFields(seen, plan.target);
   return {
     plan,
     findings,
@@ -52,8 +52,8 @@ export const buildPlanDetails = async (preflight: ReadyPreflight, input: PlanDet
       ...listCleanupDeletions(plan, input.watchdog),
     ],
     role: formatRolesPerNamespace(permissions, plan.target.namespace),
-    watchdogRole: input.watchdog?.role(plan) ?? null,
-    peak: input.workload.peak(seen, plan),
+    watchdogRole: input.watchdog?.formatRole(plan) ?? null,
+    peak: input.workload.computePeakResources(seen, plan),
     foresight: forecast,
   };
 };
@@ -123,6 +123,6 @@ const listCleanupDeletions = (
   if (getWorkloadKind(target).canary === 'created') refs.push(createObjectRef(DEPLOYMENT, namespace, canaryDeployment));
   if (canaryService !== null) refs.push(createObjectRef(SERVICE, namespace, canaryService));
   refs.push(...listRouterCreatedRefs(target), ...companions.map(({ ref }) => ref));
-  if (watchdogSpec !== null && watchdog !== null) refs.push(watchdog.ref(target));
+  if (watchdogSpec !== null && watchdog !== null) refs.push(watchdog.getJobRef(target));
   return refs.map((ref) => ({ object: formatObjectRef(ref), action: 'delete', fields: [] }));
 };

@@ -73,10 +73,10 @@ const buildPlanFromCache = (
     target,
     run,
     abilities: router.narrowAbilities?.(router.abilities, cache, target) ?? router.abilities,
-    yieldsToHelm: isRouteInChart({ spec, target, fields: router.fields(cache, target) }),
+    yieldsToHelm: isRouteInChart({ spec, target, fields: router.listWrittenFields(cache, target) }),
     settleMs: router.settleMs?.(cache, target) ?? router.abilities.settleMs,
     revertMs: getSelfHealWaitMs(
-      listRouteOwners(cache, target.routes, router.fields(cache, target)).map(({ owner }) => owner),
+      listRouteOwners(cache, target.routes, router.listWrittenFields(cache, target)).map(({ owner }) => owner),
     ),
     // The count is capped at the pinned `minReplicas`, because the autoscaler may remove pods that were added after
     // that value was read.
@@ -86,8 +86,8 @@ const buildPlanFromCache = (
     ),
     stableTemplate: stable.version ?? stable.template,
     fromImages: stable.images.filter(({ container }) => target.images.some((image) => image.container === container)),
-    uids: collectObjectUids(cache, [...target.routes, ...workload.marked(target)]),
-    original: router.original(cache, target),
+    uids: collectObjectUids(cache, [...target.routes, ...workload.listFencedObjects(target)]),
+    original: router.recordOriginal(cache, target),
     scrapeIntervalMs,
     counterIntervalMs,
     paceMs,

@@ -109,7 +109,7 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
 
   // 6. Test the metrics, make the plan, and run the cluster checks of `src/rules` against it.
   const { plan, metrics, cacheWithSamplePod, findings: planFindings } = await planRollout(input, router, target, cache);
-  const ruleContext = { spec, target, plan, fields: router.fields(cache, target), paths: input.paths };
+  const ruleContext = { spec, target, plan, fields: router.listWrittenFields(cache, target), paths: input.paths };
   const ruleCache = mergeCaches({ objects: new Map(), lists: selection.lists ?? new Map() }, cacheWithSamplePod);
   const ruleFindings = await runClusterChecks(cluster, input.checks, ruleContext, ruleCache, signal);
   findings.push(...downgradeAllowedErrors([...routeFindings, ...planFindings, ...ruleFindings], allow));

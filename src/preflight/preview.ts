@@ -81,7 +81,7 @@ export const withPreviewAddress = (target: Target, router: TrafficRouter, cache:
   if (preview === undefined || service === null) return target;
   for (const ref of routes) {
     const object = getCachedObject(cache, ref);
-    const routeAddress = object === null ? null : (router.preview?.address(object, service) ?? null);
+    const routeAddress = object === null ? null : (router.preview?.findPublicAddress(object, service) ?? null);
     if (routeAddress === null) continue;
     // If the route's path is a pattern, the host alone is used as the address.
     const host = routeAddress.split('/')[0] ?? '';

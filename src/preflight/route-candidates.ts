@@ -122,7 +122,7 @@ export const listRouteCandidates = async (
   });
   const allCandidates = routers.flatMap((router) => {
     const routerObjects = lists.filter((list) => list.router === router).flatMap(({ ref }) => getListedObjects(ref));
-    return router.candidates(routerObjects, service).map((ref) => createCandidate(router, ref));
+    return router.selectRoutes(routerObjects, service).map((ref) => createCandidate(router, ref));
   });
   const preferredCandidates = allCandidates.filter(({ ref }) => !isFallbackRouteKind(routers, ref));
   const candidates = preferredCandidates.length === 0 ? allCandidates : preferredCandidates;

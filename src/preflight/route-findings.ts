@@ -8,7 +8,11 @@ import type { Cluster } from '../ports/cluster.ts';
 import type { StableService, TrafficRouter } from '../ports/traffic-router.ts';
 import type { RouteSupport } from '../rollout/reconciler/context.ts';
 import { findRoutesWithSeveralRouters, type RouteCandidate, type RouteCandidates } from './route-candidates.ts';
-import { describeUnsupportedApiVersions, findUnsupportedRouteKinds, MAX_NAMED_ROUTES } from './unsupported-routes.ts';
+import {
+  describeUnsupportedApiVersions,
+  findUnsupportedRouteKinds,
+  MAX_ROUTES_IN_MESSAGE,
+} from './unsupported-routes.ts';
 
 /**
  * Adds advice on skipping discovery. The failing kind may be unused, such as a CRD whose conversion webhook is gone.
@@ -65,7 +69,7 @@ const listUnsupportedControllerHints = (candidates: readonly RouteCandidate[]) =
  * that cannot split traffic.
  */
 const describeSkippedRoutes = (referencingRoutes: readonly RouteCandidate[]): readonly string[] => {
-  const keys = [...new Set(referencingRoutes.map(({ ref }) => toCacheKey(ref)))].slice(0, MAX_NAMED_ROUTES);
+  const keys = [...new Set(referencingRoutes.map(({ ref }) => toCacheKey(ref)))].slice(0, MAX_ROUTES_IN_MESSAGE);
   return keys.map((key) => {
     const duplicates = referencingRoutes.filter(({ ref }) => toCacheKey(ref) === key);
     const [hint] = listUnsupportedControllerHints(duplicates);
@@ -94,7 +98,7 @@ const findRoutesInOtherNamespaces = async (
       router.kinds.filter(canRouteAcrossNamespaces).map(async (kind) => {
         const response = await cluster.list(createListRef(kind, ''), signal);
         return router
-          .candidates(response.kind === 'ok' ? response.value : [], service)
+          .selectRoutes(response.kind === 'ok' ? response.value : [], service)
           .filter(({ namespace }) => namespace !== service.namespace)
           .map(({ namespace, name }) => `${kind.aliases[0]}/${namespace}/${name}`);
       }),

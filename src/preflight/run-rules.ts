@@ -23,10 +23,10 @@ export const runClusterChecks = async (
   cache: ObjectCache,
   signal: AbortSignal,
 ): Promise<readonly Finding[]> => {
-  const requiredKeys = new Set(checks.flatMap(({ reads }) => reads(context, cache)).map(toCacheKey));
-  const allRefs = checks.flatMap(({ reads, optional }) => [
-    ...reads(context, cache),
-    ...(optional?.(context, cache) ?? []),
+  const requiredKeys = new Set(checks.flatMap(({ listReads }) => listReads(context, cache)).map(toCacheKey));
+  const allRefs = checks.flatMap(({ listReads, listOptionalReads }) => [
+    ...listReads(context, cache),
+    ...(listOptionalReads?.(context, cache) ?? []),
   ]);
   const uniqueRefs = [...new Map(allRefs.map((ref) => [toCacheKey(ref), ref])).values()];
   const uncachedRefs = uniqueRefs.filter((ref) => !cache.lists.has(toCacheKey(ref)));

@@ -89,7 +89,7 @@ const dryRunScrapeCopies = async (
   companions: readonly CopiedResource[],
 ): Promise<string | null> => {
   const guard = createFencingGuard(target.namespace, target.deployment, DRY_RUN_TOKEN, target.rolloutId);
-  const writes = workload.plan(cache, { ...target, companions }, { kind: 'companions' }, guard);
+  const writes = workload.planStage(cache, { ...target, companions }, { kind: 'companions' }, guard);
   if (!writes.ok) return writes.problem;
   const responses = await Promise.all(writes.value.map((request) => cluster.send(request, { dryRun: true, signal })));
   const rejection = responses.filter((response) => response.kind !== 'ok').find(isDefiniteRejection);
@@ -107,7 +107,7 @@ export const withScrapeTargetCopies = async (
   target: Target,
 ): Promise<{ readonly target: Target; readonly findings: readonly Finding[] }> => {
   const { spec, workload } = input;
-  const hasSecondService = workload.services(discoveryCache, request).some((name) => name !== target.service);
+  const hasSecondService = workload.listServices(discoveryCache, request).some((name) => name !== target.service);
   if (spec.metrics.length === 0 || !hasSecondService) return { target, findings: [] };
   const cache = await withMonitorsAndQuotas(input, discoveryCache, target.namespace);
   const copies = workload.scrapedCopies?.(cache, request, target) ?? [];

@@ -17,7 +17,7 @@ import type { UnsupportedRouter } from '../ports/unsupported-router.ts';
 import { toApiErrorFinding } from '../rules/cluster/api-errors.ts';
 import { formatGroupResource } from './path-kinds.ts';
 
-export const MAX_NAMED_ROUTES = 3;
+export const MAX_ROUTES_IN_MESSAGE = 3;
 
 interface InstalledUnsupportedRoute {
   readonly route: UnsupportedRouter;
@@ -65,7 +65,7 @@ export const findUnsupportedRouteKinds = async (
     const evidence =
       objects.length === 0
         ? `This cluster serves ${first.kind.plural}.${getApiGroup(first.kind)}`
-        : `${objects.slice(0, MAX_NAMED_ROUTES).join(', ')} (${getApiGroup(first.kind)}) ${verb} the Service`;
+        : `${objects.slice(0, MAX_ROUTES_IN_MESSAGE).join(', ')} (${getApiGroup(first.kind)}) ${verb} the Service`;
     installedRoutes.push({ route, evidence });
   }
   return installedRoutes;

@@ -187,7 +187,7 @@ const listReleasedContainerProbes = (
   target: Target,
   cache: ObjectCache,
 ): readonly PodProbe[] => {
-  const probes = workload.pods(cache, target, 'stable').slice(0, 1).flatMap(listPodProbes);
+  const probes = workload.listPods(cache, target, 'stable').slice(0, 1).flatMap(listPodProbes);
   const releasedContainers = target.images.map(({ container }) => container);
   return probes.filter(({ container }) => releasedContainers.length === 0 || releasedContainers.includes(container));
 };
@@ -200,7 +200,7 @@ const withRouteSpecificVariants = (
 ): readonly Preset[] => {
   const routes = target.routes.flatMap((ref) => getCachedObject(cache, ref) ?? []);
   return presets.map((preset) => {
-    const routeVariants = preset.variantsOf?.(routes, target) ?? [];
+    const routeVariants = preset.listRouteVariants?.(routes, target) ?? [];
     return routeVariants.length === 0 ? preset : { ...preset, variants: [...routeVariants, ...preset.variants] };
   });
 };

@@ -26,9 +26,9 @@ export const readRoutesAndWorkload = async (
   discoveryCache: ObjectCache,
 ): Promise<Result<{ readonly target: Target; readonly cache: ObjectCache }, readonly Finding[]>> => {
   const refs = [
-    ...router.reads(routedTarget),
+    ...router.listReads(routedTarget),
     ...listRouterCreatedRefs(routedTarget),
-    ...workload.reads(routedTarget, true),
+    ...workload.listReads(routedTarget, true),
   ];
   const readResult = await readObjectsIntoCache(cluster, refs, signal);
   if (readResult.kind === 'failed')

@@ -54,7 +54,7 @@ export const validateCheckWorkflows = async ({
   if (first === undefined) return { planned: [], findings: [] };
   if (github === undefined) return skipBrokenWorkflowsOnRollback(command, [], [NO_TOKEN_FINDING]);
   const [permissionProblem, ...lookups] = await Promise.all([
-    github.lack(first.file),
+    github.explainCannotDispatch(first.file),
     ...checks.map(async (check) => ({ check, lookup: await github.find(check.file) })),
   ]);
   const planned: PlannedWorkflow[] = [];

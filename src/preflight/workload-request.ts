@@ -65,7 +65,7 @@ export const completeManifestByDryRun = async (
   cache: ObjectCache,
 ): Promise<ManifestDryRunResult> => {
   const { version } = request;
-  const { write, findings } = workload.offer(cache, request);
+  const { write, findings } = workload.planManifestWrite(cache, request);
   if (version.kind !== 'manifest' || write === null) return { request, creation: null, findings };
   const creation = write.verb === 'create' ? write : null;
   if (hasErrors(findings)) return { request, creation, findings };

@@ -49,8 +49,8 @@ export const combineMetricsProviders = (
       );
       return queries.flatMap((query) => sampleByQuery.get(query) ?? []);
     },
-    history: async (queries, from, to, signal) =>
-      (await (throttled ?? pods[0])?.history(queries, from, to, signal)) ?? [],
+    readHistory: async (queries, from, to, signal) =>
+      (await (throttled ?? pods[0])?.readHistory(queries, from, to, signal)) ?? [],
   };
 };
 

@@ -195,7 +195,7 @@ const previewRoute: PreviewRouteAdapter = {
     const rule = listHttpRules(object).find((candidate) => hasBackendForService(candidate, service));
     return formatPublicAddress(rule?.match?.hosts?.[0], rule?.match?.paths?.[0]);
   },
-  names: (copy) => {
+  listServiceFields: (copy) => {
     const fields: ServiceNameField[] = [];
     for (const [ruleIndex, rule] of listHttpRules(copy).entries()) {
       for (const [index, backend] of (rule.backends ?? []).entries()) {
@@ -204,7 +204,7 @@ const previewRoute: PreviewRouteAdapter = {
     }
     return fields;
   },
-  status: verifyApisixRouteStatus,
+  readStatus: verifyApisixRouteStatus,
 };
 
 const GROUP = 'apisix.apache.org';
@@ -218,7 +218,7 @@ const APISIX_ROUTE = createRouteKind(API_VERSION, 'ApisixRoute', 'apisixroutes')
 const APISIX_UPSTREAM: ResourceKind = { apiVersion: API_VERSION, kind: 'ApisixUpstream', plural: 'apisixupstreams' };
 
 /** An APISIX backend without a weight has weight 100 (`DefaultWeight` in api/v2/shared_types.go). */
-const BACKEND_LIST_FORMAT = { weight: 'weight', absent: () => 100 };
+const BACKEND_LIST_FORMAT = { weight: 'weight', getDefaultWeight: () => 100 };
 
 /** An ApisixRoute's backend is always a Service in the route's own namespace. */
 const createApisixBackendParser =
@@ -272,7 +272,7 @@ const parseHttpRule = (
   return { index, text: `${text}.backends`, signature, backends: [...backends, ...upstreams], form: null };
 };
 
-const parseApisixRouteRules: RouteAdapter['rules'] = (object, serviceNames) => {
+const parseApisixRouteRules: RouteAdapter['parseRules'] = (object, serviceNames) => {
   const rules = listHttpRules(object);
   if (!Array.isArray(rules)) return problem('spec.http is not a list');
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
@@ -463,11 +463,11 @@ const apisixRouteAdapter: RouteAdapter = {
   kind: APISIX_ROUTE,
   limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
   zeroWeightEntry: true,
-  rules: parseApisixRouteRules,
+  parseRules: parseApisixRouteRules,
   routesOutsideRules: (object, serviceNames) => hasStreamRuleForService(object, serviceNames) || null,
   ...createBackendListWriters('serviceName', ({ text }) => text),
   check: checkApisixRoute,
-  status: verifyApisixRouteStatus,
+  readStatus: verifyApisixRouteStatus,
 };
 
 const apisixWeightedRouter = createWeightedRouter({
@@ -485,7 +485,7 @@ const apisixWeightedRouter = createWeightedRouter({
       why: 'check whether the canary Service needs an ApisixUpstream',
     },
   ],
-  reads: (target) =>
+  listRelatedReads: (target) =>
     [target.service, target.canaryService, target.preview?.own?.service]
       .map((service) => buildApisixUpstreamRef(target, service))
       .filter((ref) => ref !== null),

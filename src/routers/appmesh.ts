@@ -100,7 +100,7 @@ const createWeightedTargetParser =
     };
   };
 
-const parseVirtualRouterRules: RouteAdapter['rules'] = (object, serviceNames) => {
+const parseVirtualRouterRules: RouteAdapter['parseRules'] = (object, serviceNames) => {
   const routes = getVirtualRouterSpec(object).routes ?? [];
   if (!Array.isArray(routes)) return problem('spec.routes is not a list');
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
@@ -126,7 +126,7 @@ const isSyncedToAws = ({ object }: WeightedRoute): boolean => {
   return isUpToDate && isConditionTrue(findStatusCondition(status, 'VirtualRouterActive'));
 };
 
-const verifyVirtualRouterStatus: NonNullable<RouteAdapter['status']> = (route) =>
+const verifyVirtualRouterStatus: NonNullable<RouteAdapter['readStatus']> = (route) =>
   isSyncedToAws(route)
     ? null
     : { kind: 'pending', waitingFor: `the App Mesh controller to accept ${formatObjectRef(route.ref)}` };
@@ -161,7 +161,7 @@ const virtualRouterAdapter: RouteAdapter = {
   // (API_HttpRouteAction).
   limits: { relative: { largest: 100, parts: 100 }, maxBackends: 10 },
   zeroWeightEntry: true,
-  rules: parseVirtualRouterRules,
+  parseRules: parseVirtualRouterRules,
   insert: (_rule, stable, { canary }, { canaryService }) => {
     const stableTarget: WeightedTarget = stable.fields;
     const virtualNodeRef = { ...stableTarget.virtualNodeRef, name: canaryService };
@@ -170,8 +170,8 @@ const virtualRouterAdapter: RouteAdapter = {
   remove: buildRemoveBackendOperations,
   rename: ({ at }, { service }) => (service === null ? [] : [buildAddOperation(`${at}/virtualNodeRef/name`, service)]),
   check: checkVirtualRouter,
-  status: verifyVirtualRouterStatus,
-  fields: ({ text }, { service, canaryService }, isScaled) => {
+  readStatus: verifyVirtualRouterStatus,
+  listWrittenFields: ({ text }, { service, canaryService }, isScaled) => {
     const list = `${text}.action.weightedTargets`;
     const formatTargetPath = (name: string | null): string => `${list}[virtualNodeRef.name=${name}]`;
     return [formatTargetPath(canaryService), isScaled ? `${list}[].weight` : `${formatTargetPath(service)}.weight`];
@@ -246,7 +246,7 @@ export const appMeshRouter: TrafficRouter = createWeightedRouter({
       why: "check that the canary's VirtualNode exists and matches stable's",
     },
   ],
-  reads: (target) =>
+  listRelatedReads: (target) =>
     [buildVirtualNodeRef(target, target.canaryService), buildVirtualNodeRef(target, target.service)].filter(
       (ref) => ref !== null,
     ),

@@ -86,9 +86,9 @@ const createConsulSplitParser =
  * A Consul split without a weight has weight 0, even if it is the only split. The field is a float32 that is omitted
  * when it is zero.
  */
-const SPLIT_LIST_FORMAT: BackendListFormat = { weight: 'weight', absent: () => 0, decimals: 2 };
+const SPLIT_LIST_FORMAT: BackendListFormat = { weight: 'weight', getDefaultWeight: () => 0, decimals: 2 };
 
-const parseServiceSplitterRules: RouteAdapter['rules'] = (object, serviceNames) => {
+const parseServiceSplitterRules: RouteAdapter['parseRules'] = (object, serviceNames) => {
   const backends = parseBackendList(
     getServiceSplitterSpec(object).splits,
     '/spec/splits',
@@ -111,7 +111,7 @@ const PERMANENT_ERROR_REASONS = ['ExternallyManagedConfigError', 'MigrationFaile
  * same reason as a failure to reach Consul, and both are retried at least every five seconds
  * (configentry_controller.go, setupWithManager).
  */
-const verifyServiceSplitterStatus: NonNullable<RouteAdapter['status']> = ({ ref, object }): Verification | null => {
+const verifyServiceSplitterStatus: NonNullable<RouteAdapter['readStatus']> = ({ ref, object }): Verification | null => {
   const syncedCondition = findStatusCondition(object['status'], 'Synced') ?? {};
   if (isConditionTrue(syncedCondition)) return null;
   const text = formatControllerMessage(syncedCondition);
@@ -224,10 +224,10 @@ const serviceSplitter: RouteAdapter = {
   limits: { sum: { total: 100, decimals: 2 }, maxBackends: null },
   zeroWeightEntry: true,
   noneIfAbsent: true,
-  rules: parseServiceSplitterRules,
+  parseRules: parseServiceSplitterRules,
   ...createBackendListWriters('service', ({ text }) => text),
   check: checkServiceSplitter,
-  status: verifyServiceSplitterStatus,
+  readStatus: verifyServiceSplitterStatus,
 };
 
 /**

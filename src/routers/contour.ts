@@ -200,7 +200,7 @@ const readPreviewRoute = (
   return {
     service: entries.find(({ weight }) => weight > 0)?.name ?? '',
     identity: entries.map(({ at, name }) => buildTestOperation(`${at}/name`, name)),
-    point: (targetService) =>
+    pointAtService: (targetService) =>
       entries.map(({ at, name }) => buildAddOperation(`${at}/weight`, name === targetService ? 1 : 0)),
     remove: [buildRemoveOperation(pointer)],
   };
@@ -247,14 +247,14 @@ const previewRules: PreviewRulesAdapter = {
     const path = route?.conditions?.map(({ prefix, exact }) => prefix || exact).find(Boolean);
     return formatPublicAddress(getHttpProxySpec(object).virtualhost?.fqdn, path);
   },
-  rules: (object, service, preview, cohort) => {
+  listRules: (object, service, preview, cohort) => {
     const rules: PreviewRule[] = [];
     for (const [index, route] of listHttpProxyRoutes(object).entries()) {
       if (isPreviewRoute(route, preview, cohort)) rules.push(readPreviewRoute(route, index, service, preview));
     }
     return rules;
   },
-  fields: () => ['spec.routes[]'],
+  listWrittenFields: () => ['spec.routes[]'],
 };
 
 const HTTP_PROXY = createRouteKind('projectcontour.io/v1', 'HTTPProxy', 'httpproxies');
@@ -286,7 +286,7 @@ const parseHttpProxyBackends = (
 ): readonly Backend[] | null => {
   const entries = parseBackendList(list, pointer, createHttpProxyBackendParser(namespace, serviceNames), {
     weight: 'weight',
-    absent: () => 0,
+    getDefaultWeight: () => 0,
   });
   if (entries === null) return null;
   const backends = entries.filter(({ fields }: { readonly fields: HttpProxyService }) => fields.mirror !== true);
@@ -296,7 +296,7 @@ const parseHttpProxyBackends = (
 
 const INVALID_SERVICES_REASON = 'is not a list of services with integer weights';
 
-const parseHttpProxyRules: RouteAdapter['rules'] = (object, serviceNames) => {
+const parseHttpProxyRules: RouteAdapter['parseRules'] = (object, serviceNames) => {
   const { routes = [], tcpproxy } = getHttpProxySpec(object);
   if (!Array.isArray(routes)) return problem('spec.routes is not a list');
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
@@ -333,7 +333,7 @@ const hasOnlyMissingServiceErrors = ({ errors = [] }: DetailedCondition): boolea
 /**
  * Contour's `Valid` condition includes the generation that it refers to, so it can confirm a weight (internal/status).
  */
-const verifyHttpProxyStatus: NonNullable<RouteAdapter['status']> = (route): Verification | null => {
+const verifyHttpProxyStatus: NonNullable<RouteAdapter['readStatus']> = (route): Verification | null => {
   const validCondition = findValidCondition(route);
   const name = formatObjectRef(route.ref);
   if (
@@ -426,11 +426,11 @@ const httpProxyAdapter: RouteAdapter = {
   limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
   zeroWeightEntry: true,
   noneIfAbsent: true,
-  rules: parseHttpProxyRules,
+  parseRules: parseHttpProxyRules,
   ...createBackendListWriters('name', ({ text }) => text),
   insert: insertCanaryBackend,
   check: checkHttpProxy,
-  status: verifyHttpProxyStatus,
+  readStatus: verifyHttpProxyStatus,
 };
 
 const contourWeightedRouter = createWeightedRouter({

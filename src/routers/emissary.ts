@@ -165,14 +165,14 @@ const previewRoute: PreviewRouteAdapter = {
     if (conflictingMapping === undefined) return null;
     return `Mapping ${conflictingMapping.metadata.name} has the same prefix with its own conditions, and would lose requests that match both`;
   },
-  names: (copy) => {
+  listServiceFields: (copy) => {
     const address = parseMappingServiceAddress(getMappingSpec(copy));
     if (address === null) return [];
     return [
       ['/spec/service', address.host.split('.')[0] ?? '', (service) => formatAddressForService(address, service)],
     ];
   },
-  status: ({ object }) => {
+  readStatus: ({ object }) => {
     const { state, reason } = getMappingStatus(object);
     if (state !== 'Inactive') return null;
     return {
@@ -375,7 +375,7 @@ const mappingAdapter: SiblingRouteAdapter = {
   nameLimit: 253,
   readsSiblings: true,
   findLocations: findMappingLocations,
-  backends: (object) => [asString(getMappingSpec(object).service) ?? ''],
+  listBackends: (object) => [asString(getMappingSpec(object).service) ?? ''],
   routesToService: (object) => (getMappingSpec(object).weight === 0 ? false : null),
   // The labels are copied because Emissary's Hosts select Mappings by label.
   copy: (object, { canaryService }) => ({

@@ -141,7 +141,7 @@ const replaceStableAndCanaryEntries = (
   return list;
 };
 
-const planKnativeTraffic: TrafficRouter['plan'] = (cache, target, desiredTraffic, guard, original) => {
+const planKnativeTraffic: TrafficRouter['planTraffic'] = (cache, target, desiredTraffic, guard, original) => {
   const route = readKnativeRoute(cache, target, original);
   if (desiredTraffic.cohort !== null || desiredTraffic.mirror > 0)
     return problem('header routing, cookie routing and mirroring cannot be set as weights');
@@ -375,29 +375,29 @@ export const knativeRouter: TrafficRouter = {
   },
   writes: ['`spec.traffic`', '`spec.template`, with the new images'],
   permissions: listRouteKindPermissions([KNATIVE_ROUTE_KIND]),
-  candidates: () => [],
+  selectRoutes: () => [],
   routesToService: () => null,
-  reads: ({ routes }) => routes,
+  listReads: ({ routes }) => routes,
   check: checkKnativeService,
-  original: (cache, { routes }) =>
+  recordOriginal: (cache, { routes }) =>
     Object.fromEntries(
       routes.map((ref) => [
         toCacheKey(ref),
         JSON.parse(JSON.stringify(getKnativeServiceSpec(getCachedObject(cache, ref)).traffic ?? null)),
       ]),
     ),
-  current: (cache, target, original) => {
+  readTraffic: (cache, target, original) => {
     const route = readKnativeRoute(cache, target, original);
     if (!route.ok) return route;
     const share = readCanaryShare(route.value);
     return share.ok ? ok(toWeightOnlyTraffic(share.value)) : share;
   },
-  plan: planKnativeTraffic,
+  planTraffic: planKnativeTraffic,
   planRollback: planKnativeRollback,
   planDeferredRollback: planDeferredKnativeRollback,
   restore: planKnativeTrafficRestore,
   verify: verifyKnativeTraffic,
-  fields: (_cache, { routes }) =>
+  listWrittenFields: (_cache, { routes }) =>
     Object.fromEntries(
       routes.map((ref) => [toCacheKey(ref), ['spec.traffic', 'spec.template.spec.containers[].image']]),
     ),

@@ -227,7 +227,7 @@ const previewRoute: PreviewRouteAdapter = {
       fields: { spec: cloneJsonWithChanges({ ...spec, to: previewDestinations }) },
     });
   },
-  names: (copy) => {
+  listServiceFields: (copy) => {
     const fields: ServiceNameField[] = [];
     for (const { at, rule } of listPolicyRulesWithPaths(copy) ?? []) {
       for (const [index, backendRef] of listBackendRefs(rule).entries()) {
@@ -264,7 +264,7 @@ const createKumaBackendRefParser =
     };
   };
 
-const parseKumaRouteRules: RouteAdapter['rules'] = (object, serviceNames) => {
+const parseKumaRouteRules: RouteAdapter['parseRules'] = (object, serviceNames) => {
   const locatedRules = listPolicyRulesWithPaths(object);
   if (locatedRules === null) return problem('spec.to is not a list of destinations with a list of rules each');
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
@@ -381,7 +381,7 @@ const createKumaRouteAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   // that.
   limits: { relative: { largest: 100_000_000, parts: 1000 }, maxBackends: null },
   zeroWeightEntry: true,
-  rules: parseKumaRouteRules,
+  parseRules: parseKumaRouteRules,
   routesOutsideRules: (object, serviceNames) => listImplicitStableRules(object, serviceNames).length > 0 || null,
   insert: (_rule, stable, { canary }, { namespace, canaryService }) => {
     const serviceRef = resolveMeshServiceRef(stable.fields, namespace);
@@ -398,7 +398,7 @@ const createKumaRouteAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
     return [buildAddOperation(`${at}/${serviceRef.field}`, serviceRef.valueForService(service))];
   },
   check: checkKumaRoute,
-  fields: ({ text }, { service, canaryService }, isScaled) => {
+  listWrittenFields: ({ text }, { service, canaryService }, isScaled) => {
     const list = `${text}.default.backendRefs`;
     return [`${list}[${canaryService}]`, isScaled ? `${list}[].weight` : `${list}[${service}].weight`];
   },

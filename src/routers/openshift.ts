@@ -193,7 +193,7 @@ const checkSessionAffinity = (route: WeightedRoute): readonly Finding[] => {
   ];
 };
 
-const verifyRouteAdmission: NonNullable<RouteAdapter['status']> = (route) => {
+const verifyRouteAdmission: NonNullable<RouteAdapter['readStatus']> = (route) => {
   const rejection = listRouterAdmissions(route).find(({ admitted }) => admitted?.['status'] === 'False');
   if (rejection === undefined) return null;
   return {
@@ -224,7 +224,7 @@ const OPENSHIFT_ROUTE = createRouteKind('route.openshift.io/v1', 'Route', 'route
  * The OpenShift API defaults an omitted weight to 100:
  * https://docs.openshift.com/container-platform/latest/rest_api/network_apis/route-route-openshift-io-v1.html
  */
-const BACKEND_LIST_FORMAT: BackendListFormat = { weight: 'weight', absent: () => 100 };
+const BACKEND_LIST_FORMAT: BackendListFormat = { weight: 'weight', getDefaultWeight: () => 100 };
 
 const createOpenShiftBackendParser =
   (namespace: string, serviceNames: ServiceNames) =>
@@ -262,7 +262,7 @@ const parseRouteBackends = (
   return [...primaryBackends, ...alternates];
 };
 
-const parseOpenShiftRouteRules: RouteAdapter['rules'] = (object, serviceNames) => {
+const parseOpenShiftRouteRules: RouteAdapter['parseRules'] = (object, serviceNames) => {
   const spec = getOpenShiftRouteSpec(object);
   const backends = parseRouteBackends(spec, object.metadata.namespace ?? serviceNames.namespace, serviceNames);
   if (backends === null) return problem('spec.to and spec.alternateBackends do not name Services with integer weights');
@@ -314,13 +314,13 @@ const openshiftRouteAdapter: RouteAdapter = {
   limits: { relative: { largest: 256, parts: 100 }, maxBackends: 4 },
   // The canary backend is removed at weight 0, because HAProxy would keep sending it the clients that have its cookie.
   zeroWeightEntry: false,
-  rules: parseOpenShiftRouteRules,
+  parseRules: parseOpenShiftRouteRules,
   insert: insertCanaryBackend,
   remove: removeRouteBackend,
   rename: ({ at }, { service }) => (service === null ? [] : [buildAddOperation(`${at}/name`, service)]),
   check: checkOpenShiftRoute,
-  status: verifyRouteAdmission,
-  fields: ({ backends }, { service, canaryService }, isScaled) => {
+  readStatus: verifyRouteAdmission,
+  listWrittenFields: ({ backends }, { service, canaryService }, isScaled) => {
     const canaryField = `spec.alternateBackends[${canaryService}]`;
     if (isScaled) return [canaryField, 'spec.to.weight', 'spec.alternateBackends[].weight'];
     const isStablePrimary = backends.some(({ role, at }) => role === 'stable' && at === TO_POINTER);

@@ -91,7 +91,7 @@ const computePlannedCanaryShare = (
   return computePodShare(canaryReplicas, stableReplicas);
 };
 
-const readCurrentReplicaShare: TrafficRouter['current'] = (cache, target, original) => {
+const readCurrentReplicaShare: TrafficRouter['readTraffic'] = (cache, target, original) => {
   const stableReplicas = readDeploymentReplicas(getCachedObject(cache, buildStableDeploymentRef(target)));
   if (stableReplicas === null) return problem(`${formatObjectRef(buildStableDeploymentRef(target))} does not exist`);
   const canaryReplicas = countDesiredCanaryPods(target, getCachedObject(cache, buildCanaryDeploymentRef(target)));
@@ -111,7 +111,7 @@ const buildScaleCanaryPatch = (
   return buildJsonPatchRequest(ref, [...tests, buildAddOperation('/spec/replicas', replicas)]);
 };
 
-const planCanaryReplicas: TrafficRouter['plan'] = (cache, target, desiredTraffic, guard, original) => {
+const planCanaryReplicas: TrafficRouter['planTraffic'] = (cache, target, desiredTraffic, guard, original) => {
   if (desiredTraffic.cohort !== null || desiredTraffic.mirror !== 0)
     return problem('`route: replicas` does not support header routing, cookie routing or mirroring');
   const stableReplicas = computeBaselineReplicas(cache, target, original);
@@ -277,9 +277,9 @@ export const replicasRouter: TrafficRouter = {
       why: "check that canary pods are in the Service's endpoints",
     },
   ],
-  candidates: () => [],
+  selectRoutes: () => [],
   routesToService: () => null,
-  reads: (target) =>
+  listReads: (target) =>
     [
       buildStableDeploymentRef(target),
       buildCanaryDeploymentRef(target),
@@ -287,11 +287,11 @@ export const replicasRouter: TrafficRouter = {
       buildEndpointSlicesRef(target),
     ].filter((ref) => ref !== null),
   check: checkReplicaSplit,
-  original: (cache, target) => ({
+  recordOriginal: (cache, target) => ({
     stableReplicas: readDeploymentReplicas(getCachedObject(cache, buildStableDeploymentRef(target))) ?? 0,
   }),
-  current: readCurrentReplicaShare,
-  plan: planCanaryReplicas,
+  readTraffic: readCurrentReplicaShare,
+  planTraffic: planCanaryReplicas,
   planRollback: (cache, target, guard) => {
     const canary = getCachedObject(cache, buildCanaryDeploymentRef(target));
     if (canary === null || countDesiredCanaryPods(target, canary) === 0) return [];
@@ -303,7 +303,7 @@ export const replicasRouter: TrafficRouter = {
   },
   restore: () => [],
   verify: verifyCanaryReplicas,
-  fields: (_cache, target) => {
+  listWrittenFields: (_cache, target) => {
     const fields = ['spec.replicas'];
     // The user's existing canary Deployment gets the new image in the same patch that takes its old pods out of the
     // Service.

@@ -84,7 +84,7 @@ const readSelectedVersion = (cache: ObjectCache, target: Target): Result<Version
   return problem(`the selector of ${formatObjectRef(ref)} is neither stable's nor the canary's`);
 };
 
-const planSelectorSwitch: TrafficRouter['plan'] = (cache, target, desiredTraffic, guard) => {
+const planSelectorSwitch: TrafficRouter['planTraffic'] = (cache, target, desiredTraffic, guard) => {
   if (desiredTraffic.cohort !== null || desiredTraffic.mirror > 0)
     return problem('`route: selector` does not support header routing, cookie routing or mirroring');
   if (desiredTraffic.canary !== 0 && desiredTraffic.canary !== ALL_TRAFFIC)
@@ -229,17 +229,17 @@ export const selectorRouter: TrafficRouter = {
       why: "check that the Service's endpoints have switched",
     },
   ],
-  candidates: () => [],
+  selectRoutes: () => [],
   routesToService: () => null,
-  reads: (target) => [buildServiceRef(target), buildEndpointSlicesRef(target)],
+  listReads: (target) => [buildServiceRef(target), buildEndpointSlicesRef(target)],
   check: checkServiceSelector,
-  original: () => null,
-  current: (cache, target) => {
+  recordOriginal: () => null,
+  readTraffic: (cache, target) => {
     const selectedVersion = readSelectedVersion(cache, target);
     if (!selectedVersion.ok) return selectedVersion;
     return ok(toWeightOnlyTraffic(selectedVersion.value === 'canary' ? ALL_TRAFFIC : 0));
   },
-  plan: planSelectorSwitch,
+  planTraffic: planSelectorSwitch,
   planRollback: (cache, target, guard) =>
     isSelectorSwitchedToCanary(cache, target) ? [buildSwitchToStablePatch(target, guard.wayBack)] : [],
   planDeferredRollback: (cache, target, guard) =>
@@ -248,5 +248,5 @@ export const selectorRouter: TrafficRouter = {
     isSelectorSwitchedToCanary(cache, target) ? [buildSwitchToStablePatch(target, guard.holder)] : [],
   verify: verifySelectorSwitch,
   // `spec.selector` is an atomic map, so field managers and GitOps tools own either all of it or none.
-  fields: (_cache, target) => ({ [toCacheKey(buildServiceRef(target))]: ['spec.selector'] }),
+  listWrittenFields: (_cache, target) => ({ [toCacheKey(buildServiceRef(target))]: ['spec.selector'] }),
 };

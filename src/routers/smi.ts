@@ -50,7 +50,7 @@ const createTrafficSplitBackendParser =
     };
   };
 
-const parseTrafficSplitRules: RouteAdapter['rules'] = (object, serviceNames) => {
+const parseTrafficSplitRules: RouteAdapter['parseRules'] = (object, serviceNames) => {
   const { service, matches, backends: list } = getTrafficSplitSpec(object);
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
   const backends = parseBackendList(
@@ -113,7 +113,7 @@ const trafficSplitAdapter: RouteAdapter = {
   limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
   zeroWeightEntry: true,
   noneIfAbsent: true,
-  rules: parseTrafficSplitRules,
+  parseRules: parseTrafficSplitRules,
   ...createBackendListWriters('service', () => 'spec.backends'),
   check: checkTrafficSplit,
 };

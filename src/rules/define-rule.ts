@@ -61,12 +61,12 @@ export const defineRule = ({
 }: ClusterCheckDefinition): ClusterCheck => ({
   ...nameAndFlags,
   permissions: [...lists.map(({ kind, why }) => buildOptionalListPermission(kind, why)), ...extraPermissions],
-  reads: (ruleContext, cache) => {
+  listReads: (ruleContext, cache) => {
     const context = { ...ruleContext, cache };
     const neededLists = lists.filter(({ when }) => when === undefined || when(context));
     return [...neededLists.map(({ kind }) => createListRef(kind, context.target.namespace)), ...extraReads(context)];
   },
-  optional: (ruleContext, cache) => optionalReads({ ...ruleContext, cache }),
+  listOptionalReads: (ruleContext, cache) => optionalReads({ ...ruleContext, cache }),
   find: (ruleContext, cache) => {
     const context = { ...ruleContext, cache };
     const objectLists = lists.map(({ kind }) => findListedObjects(context, kind));

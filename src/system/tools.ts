@@ -13,7 +13,7 @@ export interface ToolsOptions extends ManifestRoots {
    * Returns a kubeconfig with only the context in use. It is called for each Helm command, because credentials may be
    * renewed.
    */
-  readonly kubeconfig: () => string;
+  readonly exportKubeconfig: () => string;
 }
 
 /** The output limit exceeds the manifest limit, because Helm prints the chart's files in addition to the manifests. */
@@ -88,7 +88,7 @@ const runProgram = (
   const inheritedVariables = Object.entries(options.environment).filter(
     ([name]) => !/^(?:HELM_KUBE|INPUT_)/.test(name),
   );
-  const kubeconfig = environment?.['KUBECONFIG'] ?? folder.writeSecret(options.kubeconfig());
+  const kubeconfig = environment?.['KUBECONFIG'] ?? folder.writeSecret(options.exportKubeconfig());
   const env = { ...Object.fromEntries(inheritedVariables), ...environment, KUBECONFIG: kubeconfig };
   // If Helm cannot read the file in KUBECONFIG, it falls back to the cluster that it runs in. With `--kubeconfig` it
   // fails instead.
@@ -111,6 +111,6 @@ export const createLocalTools = (options: ToolsOptions): Tools => {
     withFolder,
     node: process.execPath,
     readPath: (path) => readFileOrFolder(resolve(options.workspace, path)),
-    manifests: (path) => findManifestFiles(options, path),
+    loadManifests: (path) => findManifestFiles(options, path),
   };
 };

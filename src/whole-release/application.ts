@@ -49,12 +49,16 @@ export interface Application {
   /** Returns the Deployment's namespace according to `helm` or the manifests, or null if they do not set one. */
   findNamespace(deployment: string): Promise<string | null>;
   /** Returns the Helm client for a namespace, or null if there is no `helm` input. */
-  helm(namespace: string): ResultOrFindings<HelmClient> | null;
+  getHelmClient(namespace: string): ResultOrFindings<HelmClient> | null;
   /**
    * Loads the chart or manifests once and caches the result. `isInstall` means that no Helm release exists yet.
    * `images` has moving tags already resolved.
    */
-  source(namespace: string, isInstall?: boolean, images?: readonly string[]): Promise<ResultOrFindings<ReleaseSource>>;
+  loadSource(
+    namespace: string,
+    isInstall?: boolean,
+    images?: readonly string[],
+  ): Promise<ResultOrFindings<ReleaseSource>>;
   /**
    * Renders the fetched chart again for planning. A chart can look up cluster objects, which may have changed while
    * this run waited.
@@ -62,7 +66,7 @@ export interface Application {
   renderForPlan(helm: HelmClient, namespace: string, isInstall: boolean): Promise<ResultOrFindings<ReleaseSource>>;
   /** Replaces the matching documents of the cached source with these generated ones. */
   useGenerated(documents: readonly GeneratedDocument[]): Promise<ResultOrFindings<ReleaseSource>>;
-  revision(helm: HelmClient, number: number): Promise<ResultOrFindings<InstalledRevision>>;
+  readRevision(helm: HelmClient, number: number): Promise<ResultOrFindings<InstalledRevision>>;
 }
 
 export interface ApplicationOptions extends Pick<Application, 'cluster' | 'clock' | 'spec' | 'tools'> {
@@ -105,7 +109,7 @@ export const createApplication = ({
   };
   const reader: SourceReader = { tools, secrets, logToolError };
 
-  const getHelmClient: Application['helm'] = (namespace) => {
+  const getHelmClient: Application['getHelmClient'] = (namespace) => {
     if (!command?.ok) return command;
     const client = clients.get(namespace) ?? createHelmClient({ ...reader, command: command.value, namespace });
     clients.set(namespace, client);
@@ -131,7 +135,7 @@ export const createApplication = ({
     return ok({ ...splitResult.value, digest: computeReleaseDigest([images, spec.followers, splitResult.value]) });
   };
 
-  const getSource: Application['source'] = async (namespace, isInstall = false, images = spec?.images ?? []) =>
+  const getSource: Application['loadSource'] = async (namespace, isInstall = false, images = spec?.images ?? []) =>
     cachedSource === null ? cacheSource(await loadSource(namespace, isInstall, images)) : ok(cachedSource);
 
   const renderForPlan: Application['renderForPlan'] = async (client, namespace, isInstall) => {
@@ -156,10 +160,10 @@ export const createApplication = ({
     return match?.metadata.namespace ?? null;
   };
 
-  const getInstalledRevision: Application['revision'] = async (client, number) => {
+  const getInstalledRevision: Application['readRevision'] = async (client, number) => {
     const cachedRevision = revisions.get(number);
     if (cachedRevision !== undefined) return ok(cachedRevision);
-    const release = await client.revision(number);
+    const release = await client.readRevision(number);
     if (!release.ok) return problem([release.problem]);
     const objects = await parseSourceObjects(reader, 'helm', `revision ${number}`, release.value.manifest, {
       mayRound: true,
@@ -180,10 +184,10 @@ export const createApplication = ({
     tools,
     pendingRevisions,
     findNamespace: findDeploymentNamespace,
-    helm: getHelmClient,
-    source: getSource,
+    getHelmClient,
+    loadSource: getSource,
     renderForPlan,
     useGenerated: applyGeneratedDocuments,
-    revision: getInstalledRevision,
+    readRevision: getInstalledRevision,
   };
 };

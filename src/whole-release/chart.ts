@@ -113,7 +113,7 @@ export const loadHelmChart = async (
     const message = `The variable ${[...new Set(unset)].join(', ')} is not set`;
     return problem([buildHelmArgumentsFinding(message, 'Set it under `env` of this step')]);
   }
-  const inputs = await helm.inputs();
+  const inputs = await helm.readInputs();
   if (!inputs.ok) return problem([inputs.problem]);
   const renderResult = await helm.render(isInstall);
   if (!renderResult.ok) return problem([renderResult.problem]);

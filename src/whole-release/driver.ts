@@ -91,7 +91,7 @@ export const createApplicationDriver = (application: Application): ApplicationDr
       const advanced = { progress: rollout.application ?? NO_APPLICATION_PROGRESS, waitingFor: null, template };
       return { kind: 'done', notes: [], advanced };
     },
-    lacks: async (rollout) => {
+    explainCannotPromote: async (rollout) => {
       const context = buildTaskContext(rollout, () => undefined);
       if (context === null || context.plan.undoes !== undefined) return null;
       const { via, helm, migrations } = context.plan;

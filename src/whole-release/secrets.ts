@@ -195,8 +195,8 @@ export const createSecretMasker = (): SecretMasker => {
 /** Masks credentials in pod logs, because an app that fails to start often prints its connection string. */
 export const withMaskedPodLogs = (cluster: Cluster, secrets: SecretMasker): Cluster => ({
   ...cluster,
-  logs: async (...request) => {
-    const result = await cluster.logs(...request);
+  readLogs: async (...request) => {
+    const result = await cluster.readLogs(...request);
     return result.kind === 'ok' ? { kind: 'ok', value: secrets.hideCredentials(result.value) } : result;
   },
 });

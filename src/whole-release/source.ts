@@ -133,7 +133,7 @@ const readManifestPaths = async (
   paths: readonly string[],
 ): Promise<ResultOrFindings<readonly KubeObject[]>> => {
   const readManifestPath = async (path: string): Promise<ResultOrFindings<readonly KubeObject[]>> => {
-    const entry = reader.tools.manifests(path);
+    const entry = reader.tools.loadManifests(path);
     if (entry.kind === 'refused') return problem([createFinding('apply-unreadable', input, `${path} ${entry.why}`)]);
     if (entry.kind === 'kustomization') return buildKustomization(reader, input, path, entry.folder);
     // Files are read in batches, because each one that only kubectl can parse starts a process.

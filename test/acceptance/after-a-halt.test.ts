@@ -181,7 +181,7 @@ test(
   "keeps the canary's traffic until a deleted stable is restored",
   inShop(LIFECYCLE_SHOP_OPTIONS, async (shop) => {
     const run = startShopRelease(shop, { ...TWO_STEP_INPUTS, interval: '1m' }, LONG_TIMEOUT);
-    await run.said(HOLDING_WEIGHT);
+    await run.waitForLogLine(HOLDING_WEIGHT);
     shop.cluster.delete('apps/v1', 'Deployment', 'shop', 'checkout');
     expectStatus(await run.ended, 'halted', 'stable-changed', 1);
 

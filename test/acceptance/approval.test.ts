@@ -26,7 +26,7 @@ describe.concurrent('a step that needs approval', () => {
     'holds the weight and keeps analysing until the step is approved',
     inShop({ rps: 100 }, async (shop) => {
       const release = startShopRelease(shop, { ...APPROVAL_STEPS, metrics: ERRORS_METRIC });
-      await release.said(AWAITING_APPROVAL);
+      await release.waitForLogLine(AWAITING_APPROVAL);
       const queryCount = shop.prometheus.requests.length;
       await shop.until('more samples', () => shop.prometheus.requests.length > queryCount);
       const [weights, status] = [readRouteWeights(shop), await runCommandJob(shop, 'status')];
@@ -49,7 +49,7 @@ describe.concurrent('a step that needs approval', () => {
     'accepts an approval only from a user in `approvers`',
     inShop({ rps: 20 }, async (shop) => {
       const release = startShopRelease(shop, { ...APPROVAL_STEPS, approvers: 'hubot, Mona' });
-      await release.said(AWAITING_HUBOT_OR_MONA);
+      await release.waitForLogLine(AWAITING_HUBOT_OR_MONA);
       const [stranger, promotion] = [
         await runCommandJob(shop, 'resume', {}, 'tessa'),
         await runCommandJob(shop, 'promote', {}, 'tessa'),
@@ -73,10 +73,10 @@ describe.concurrent('a step that needs approval', () => {
     "rejects an anonymous approval, and the initiator's if `self-approval` is false",
     inShop({ rps: 20 }, async (shop) => {
       const release = startShopRelease(shop, { ...APPROVAL_STEPS, 'self-approval': 'false' }, asActor('tessa'));
-      await release.said(AWAITING_APPROVAL);
+      await release.waitForLogLine(AWAITING_APPROVAL);
       const selfApproval = await runCommandJob(shop, 'resume', {}, 'Tessa');
       await sendCommandByAnnotation(shop, 'resume');
-      await release.said(REFUSED_ANONYMOUS);
+      await release.waitForLogLine(REFUSED_ANONYMOUS);
       const weightsWhileWaiting = readRouteWeights(shop);
       await runCommandJob(shop, 'resume', {}, 'mona');
       const ended = await release.ended;
@@ -106,7 +106,7 @@ describe.concurrent('a step that needs approval', () => {
     'rolls back if the canary starts failing while it waits for approval',
     inShop({ rps: 200 }, async (shop) => {
       const release = startShopRelease(shop, { ...APPROVAL_STEPS, metrics: ERRORS_METRIC });
-      await release.said(AWAITING_APPROVAL);
+      await release.waitForLogLine(AWAITING_APPROVAL);
       injectCanaryErrors(shop);
       const ended = await release.ended;
 

@@ -177,7 +177,7 @@ describe.concurrent('a stable with an HPA', () => {
       shop.cluster.apply([buildHpa()]);
       const before = snapshotAutoscaler(shop);
       const run = startShopRelease(shop, { interval: '60s' });
-      await run.said(HOLDING_WEIGHT);
+      await run.waitForLogLine(HOLDING_WEIGHT);
       expect(findHpa(shop)?.spec).toMatchObject({ minReplicas: 3 });
       const release = await run.cancel();
 
@@ -194,7 +194,7 @@ describe.concurrent('a stable with an HPA', () => {
       shop.cluster.apply([buildHpa()]);
       const before = snapshotAutoscaler(shop);
       const run = startShopRelease(shop, { interval: '60s' });
-      await run.said(HOLDING_WEIGHT);
+      await run.waitForLogLine(HOLDING_WEIGHT);
       await run.die();
       expect(findHpa(shop)?.spec).toMatchObject({ minReplicas: 3 });
       const sweep = await runCommandJob(shop, 'sweep', { deployment: '', namespace: 'shop' });
@@ -259,7 +259,7 @@ describe.concurrent('a stable with a KEDA ScaledObject', () => {
       shop.cluster.apply([buildScaledObject()]);
       const before = snapshotAutoscaler(shop, SCALED_OBJECT);
       const run = startShopRelease(shop, { interval: '2s' });
-      await run.said(HOLDING_WEIGHT);
+      await run.waitForLogLine(HOLDING_WEIGHT);
       const annotationsDuringRollout = shop.cluster.get(...SCALED_OBJECT, 'checkout')?.metadata.annotations;
       const release = await run.ended;
 

@@ -28,7 +28,7 @@ describe.concurrent('a blue-green release', () => {
     inShop({ rps: 200 }, async (shop) => {
       const before = readStableStatus(shop);
       const run = startShopRelease(shop, { ...BLUE_GREEN, metrics: ERRORS_METRIC });
-      await run.said(AT_WEIGHT_100);
+      await run.waitForLogLine(AT_WEIGHT_100);
       expect(readStableStatus(shop)).toEqual(before);
       expect(readShopStableImage(shop)).toBe(STABLE_IMAGE);
       const release = await run.ended;
@@ -45,7 +45,7 @@ describe.concurrent('a blue-green release', () => {
     'returns all traffic to the old version within a second of an abort',
     inShop({ rps: 200 }, async (shop) => {
       const run = startShopRelease(shop, { ...BLUE_GREEN, 'keep-stable': '10m' });
-      await run.said(AT_WEIGHT_100);
+      await run.waitForLogLine(AT_WEIGHT_100);
       const abortTime = Date.now();
       await sendCommandByAnnotation(shop, 'abort');
       await shop.until('the traffic to return', () => listCanaryWeights(shop).at(-1) === 0);
@@ -68,7 +68,7 @@ describe.concurrent('a blue-green release', () => {
           'keep-stable': '10m',
           metrics: ERRORS_METRIC,
         });
-        await run.said(AT_WEIGHT_100);
+        await run.waitForLogLine(AT_WEIGHT_100);
         await sendCommandByAnnotation(shop, 'abort');
         const release = await run.ended;
 

@@ -67,7 +67,7 @@ describe.concurrent('a run that is cancelled', () => {
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'rejected', 'reason-code': 'cancelled' });
       expect(shop.cluster.writes()).toEqual([]);
-      expect(shop.remains()).toEqual([]);
+      expect(shop.listLeftovers()).toEqual([]);
     }),
   );
 

@@ -42,7 +42,7 @@ describe.concurrent('a command from another job', () => {
     '`pause` holds the release at its weight, and `resume` continues it',
     inShop({ rps: 20 }, async (shop) => {
       const release = startShopRelease(shop, { interval: '20s' });
-      await release.said(HOLDING_WEIGHT);
+      await release.waitForLogLine(HOLDING_WEIGHT);
       const pause = await runCommandJob(shop, 'pause');
       const paused = [readSavedState(shop)?.paused?.by, readRouteWeights(shop)];
       const pauseEnd = Date.now() + PAUSE_MS;
@@ -67,7 +67,7 @@ describe.concurrent('a command from another job', () => {
     '`abort` aborts the release, and the exit code follows `fail-on-rollback`',
     inShop({ rps: 20 }, async (shop) => {
       const release = startShopRelease(shop, { interval: '60s', 'fail-on-rollback': 'false' });
-      await release.said(HOLDING_WEIGHT);
+      await release.waitForLogLine(HOLDING_WEIGHT);
       const abort = await runCommandJob(shop, 'abort');
       const ended = await release.ended;
 
@@ -84,7 +84,7 @@ describe.concurrent('a command from another job', () => {
     '`promote` skips the remaining steps, but still shifts traffic through each promotion stage',
     inShop({ rps: 20 }, async (shop) => {
       const release = startShopRelease(shop, { weights: '20, 60', interval: '20s' });
-      await release.said(HOLDING_WEIGHT);
+      await release.waitForLogLine(HOLDING_WEIGHT);
       const promote = await runCommandJob(shop, 'promote');
       const ended = await release.ended;
 
@@ -121,7 +121,7 @@ describe.concurrent('a command from another job', () => {
     inShop({ rps: 20 }, async (shop) => {
       const emptyStatus = await runCommandJob(shop, 'status', { deployment: '' });
       const release = startShopRelease(shop, { interval: '60s' });
-      await release.said(HOLDING_WEIGHT);
+      await release.waitForLogLine(HOLDING_WEIGHT);
       const statuses = await Promise.all([
         runCommandJob(shop, 'status'),
         runCommandJob(shop, 'status', { deployment: '' }),
@@ -161,15 +161,15 @@ describe.concurrent('a command sent with `kubectl annotate`', () => {
     'an annotation pauses the release within two seconds, and can also resume and abort it',
     inShop({ rps: 20 }, async (shop) => {
       const release = startShopRelease(shop, { interval: '60s' });
-      await release.said(HOLDING_WEIGHT);
+      await release.waitForLogLine(HOLDING_WEIGHT);
       const before = countRoutePolls(shop);
       expect(await sendCommandByAnnotation(shop, 'pause')).toBe(200);
-      await release.said(PAUSE_REQUESTED);
+      await release.waitForLogLine(PAUSE_REQUESTED);
       const polls = countRoutePolls(shop) - before;
       await shop.until('the removal of the command annotation', () => readCommandAnnotation(shop) === undefined);
       const paused = readSavedState(shop);
       await sendCommandByAnnotation(shop, 'resume');
-      await release.said(RESUME_REQUESTED);
+      await release.waitForLogLine(RESUME_REQUESTED);
       await sendCommandByAnnotation(shop, `abort@${paused?.plan.target.rolloutId}`);
       const ended = await release.ended;
 
@@ -185,9 +185,9 @@ describe.concurrent('a command sent with `kubectl annotate`', () => {
     'ignores an annotation that names another rollout or is not a command',
     inShop({ rps: 20 }, async (shop) => {
       const release = startShopRelease(shop, { interval: '3s' });
-      await release.said(HOLDING_WEIGHT);
+      await release.waitForLogLine(HOLDING_WEIGHT);
       await sendCommandByAnnotation(shop, 'abort@0000aaaa');
-      await release.said(REFUSED_OTHER_ROLLOUT);
+      await release.waitForLogLine(REFUSED_OTHER_ROLLOUT);
       await sendCommandByAnnotation(shop, 'explode now');
       const ended = await release.ended;
 

@@ -132,7 +132,7 @@ describe('pre-flight rules for a pod template that Flux manages', () => {
     inControllerShop('Flagger', async (shop) => {
       handTemplateToFlux(shop);
       const running = shop.start();
-      await running.said(/Waiting for the Flux Kustomization/);
+      await running.waitForLogLine(/Waiting for the Flux Kustomization/);
 
       expectRejectedByRule(shop, await running.cancel(), 'controller-start-cancelled');
     }),

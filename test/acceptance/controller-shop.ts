@@ -66,7 +66,7 @@ const createControllerShop = (shop: Shop, controller: MockRolloutController): Co
     start,
     underWay: async (inputs, run) => {
       const running = start(inputs, run);
-      await running.said(CONTROLLER_AT_WEIGHT_20);
+      await running.waitForLogLine(CONTROLLER_AT_WEIGHT_20);
       return running;
     },
     give: (command, inputs, run) =>

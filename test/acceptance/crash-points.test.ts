@@ -80,7 +80,7 @@ describe.concurrent('a runner that dies', () => {
         const die = new AbortController();
         onFirstWriteInStage(shop, `rolling-back/${stage}`, true, () => die.abort());
         const run = startShopRelease(shop, { interval: '60s' }, { die: die.signal });
-        await run.said(HOLDING_WEIGHT);
+        await run.waitForLogLine(HOLDING_WEIGHT);
         await sendCommandByAnnotation(shop, 'abort');
         expect((await run.ended).signal).toBe('SIGKILL');
         const sweepRun = await runSweep(shop);

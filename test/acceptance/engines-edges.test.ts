@@ -141,7 +141,7 @@ describe('a release that Argo Rollouts runs', () => {
           metadata: { annotations: { 'canary-rollout.github.io/command': command } },
         });
       annotate('promote@other');
-      await running.said(REFUSED_OTHER_RELEASE);
+      await running.waitForLogLine(REFUSED_OTHER_RELEASE);
       annotate(/command=(abort@\w+)/.exec(shop.comment())?.[1] ?? '');
       expectStatus(await running.ended, 'aborted', 'aborted-by-user', 1);
       expectControllerRolloutEnded(shop, STABLE_IMAGE);

@@ -80,7 +80,7 @@ describe.each(CONTROLLERS)('a release that %s runs', (name) => {
     "a cancellation aborts a controller's release, even before the controller has noticed it",
     inControllerShop(name, async (shop) => {
       const running = shop.start({}, { skipPost: false });
-      await running.said(FOLLOWING_CONTROLLER);
+      await running.waitForLogLine(FOLLOWING_CONTROLLER);
       const ended = getFinalStepOutcome(await running.cancel());
       expectStatus(ended, 'aborted', 'cancelled', 1);
       expect(JSON.parse(ended.outputs['result'] ?? '').harm.canaryRequests).toBeNull();

@@ -40,7 +40,7 @@ const buildFaultAtFinalReport = (answer: GitHubFault['answer'], ms: number): Git
 /** Starts a release, and exhausts GitHub's rate limit while the first weight is held. */
 const startRateLimitedRelease = async (shop: Shop, inputs: Readonly<Record<string, string>>, resetsInMs: number) => {
   const running = startShopRelease(shop, { ...REPORTING_INPUTS, ...inputs }, RUN_OPTIONS);
-  await running.said(HOLDING_WEIGHT);
+  await running.waitForLogLine(HOLDING_WEIGHT);
   await sleep(1_000);
   shop.github.rateLimit.drain(resetsInMs);
   return running;
@@ -104,10 +104,10 @@ describe('a final report that the main step could not send', () => {
     'the post step does not overwrite the report of a later job',
     inShop(SHOP_OPTIONS, async (shop) => {
       const running = startShopRelease(shop, { ...REPORTING_INPUTS, until: '50' }, RUN_OPTIONS);
-      await running.said(HOLDING_WEIGHT);
+      await running.waitForLogLine(HOLDING_WEIGHT);
       await sleep(1_000);
       shop.github.faults.push({ answer: { kind: 'status', code: 429, retryAfterSeconds: 300 } });
-      await running.said(RETRY_SCHEDULED);
+      await running.waitForLogLine(RETRY_SCHEDULED);
       shop.github.faults.length = 0;
       await shop.release({ ...REPORTING_INPUTS, command: 'resume', image: '' }, RUN_OPTIONS);
       const paused = await running.ended;

@@ -20,7 +20,7 @@ const buildShopOptions = (
   github: {
     pulls: [{ number: 7, headSha: HEAD_SHA }],
     roles: { mona: 'write' },
-    workflows: [{ file: 't.yml', text: WORKFLOW_YAML, plays: customizeRun }],
+    workflows: [{ file: 't.yml', text: WORKFLOW_YAML, customiseRun: customizeRun }],
     ...github,
   },
 });
@@ -78,7 +78,7 @@ describe('an exhausted rate limit', () => {
         { ...REPORTING_INPUTS, ...WORKFLOW_CHECK_INPUTS, weights: '20, 50' },
         RUN_OPTIONS,
       );
-      if (line !== null) await running.said(line);
+      if (line !== null) await running.waitForLogLine(line);
       const start = Date.now();
       shop.github.rateLimit.drain(20 * MINUTE);
       const release = await running.ended;
@@ -100,7 +100,7 @@ describe('an exhausted rate limit', () => {
       buildShopOptions(({ inputs }) => (inputs['weight'] === '50' ? { conclusion: 'failure' } : {})),
       async (shop) => {
         const running = startShopRelease(shop, WORKFLOW_CHECK_INPUTS, RUN_OPTIONS);
-        await running.said(SECOND_WORKFLOW_RUNNING);
+        await running.waitForLogLine(SECOND_WORKFLOW_RUNNING);
         shop.github.rateLimit.drain(5 * MINUTE);
 
         expect((await running.ended).outputs).toMatchObject({ status: 'rolled-back', 'reason-code': 'check-failed' });
@@ -116,7 +116,7 @@ describe('an exhausted rate limit', () => {
         { ...WORKFLOW_CHECK_INPUTS, interval: '60s', metrics: '- preset: http', scrape: 'off' },
         RUN_OPTIONS,
       );
-      await running.said(SECOND_WORKFLOW_RUNNING);
+      await running.waitForLogLine(SECOND_WORKFLOW_RUNNING);
       const start = Date.now();
       shop.github.rateLimit.drain(50 * MINUTE);
       injectCanaryErrors(shop);
@@ -130,7 +130,7 @@ describe('an exhausted rate limit', () => {
     'retries a permanent rate limit with backoff until `timeout`, without passing or failing the check',
     inShop(buildShopOptions(), async (shop) => {
       const running = startShopRelease(shop, { ...WORKFLOW_CHECK_INPUTS, timeout: '20m' }, RUN_OPTIONS);
-      await running.said(SECOND_WORKFLOW_RUNNING);
+      await running.waitForLogLine(SECOND_WORKFLOW_RUNNING);
       shop.github.faults.push({
         answer: { kind: 'status', code: 403, message: 'You have exceeded a secondary rate limit.' },
       });
@@ -162,7 +162,7 @@ describe('`/canary abort` while the rate limit is exhausted', () => {
       { interval: '15m' },
       { ...RUN_OPTIONS, event: buildPullRequestEvent({ number: 7, headSha: HEAD_SHA }) },
     );
-    await running.said(HOLDING_WEIGHT);
+    await running.waitForLogLine(HOLDING_WEIGHT);
     // GitHub's timestamps are whole seconds, and a comment must be newer than the rollout.
     await sleep(2_000);
     return running;

@@ -173,7 +173,7 @@ describe.concurrent('reporting to GitHub', () => {
     'a comment can still abort a release if each GitHub response takes six seconds',
     inShop({ rps: 20, github: { pulls: PULL_REQUESTS, roles: { mona: 'write' } } }, async (shop) => {
       const run = startShopRelease(shop, { interval: '120s' }, { event: EVENT });
-      await run.said(HOLDING_WEIGHT);
+      await run.waitForLogLine(HOLDING_WEIGHT);
       // GitHub's timestamps are whole seconds, and a comment that is older than the rollout is rejected.
       await sleep(2_000);
       const slowServer = await startHttpServer(async (request, response) => {

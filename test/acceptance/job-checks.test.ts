@@ -70,8 +70,8 @@ describe('a Job check', () => {
   test(
     'runs the check Job before the first traffic and at each weight, with its placeholders filled in',
     inShop({}, async (shop) => {
-      const { ended, said } = startShopRelease(shop, { checks }, createJobWorkspace());
-      await said(JOB_RUNNING);
+      const { ended, waitForLogLine } = startShopRelease(shop, { checks }, createJobWorkspace());
+      await waitForLogLine(JOB_RUNNING);
       expect(readRouteWeights(shop)[1]).toBe(0);
       expect(JSON.stringify(readSavedState(shop))).not.toContain('/orders');
       const jobs = [await finishNextJob(shop, 0), await finishNextJob(shop, 0)];
@@ -124,8 +124,8 @@ describe('a Job check', () => {
   test(
     'rolls back if the check Job is deleted',
     inShop({}, async (shop) => {
-      const { ended, said } = startShopRelease(shop, { checks }, createJobWorkspace());
-      await said(JOB_RUNNING);
+      const { ended, waitForLogLine } = startShopRelease(shop, { checks }, createJobWorkspace());
+      await waitForLogLine(JOB_RUNNING);
       shop.cluster.delete('batch/v1', 'Job', 'shop', listJobs(shop)[0]?.metadata.name ?? '');
 
       await expectCheckRollback(shop, await ended, 'it was deleted');
@@ -135,8 +135,8 @@ describe('a Job check', () => {
   test(
     'a cancellation deletes the running check Job',
     inShop({ post: true }, async (shop) => {
-      const { said, cancel } = startShopRelease(shop, { checks }, createJobWorkspace());
-      await said(JOB_RUNNING);
+      const { waitForLogLine, cancel } = startShopRelease(shop, { checks }, createJobWorkspace());
+      await waitForLogLine(JOB_RUNNING);
       await cancel();
 
       expect(filterApiCalls(shop.cluster.calls, 'delete', 'jobs')).toHaveLength(1);
@@ -147,8 +147,8 @@ describe('a Job check', () => {
   test(
     'a sweep without `checks` deletes the check Job of a killed run',
     inShop({}, async (shop) => {
-      const { said, die } = startShopRelease(shop, { checks }, createJobWorkspace());
-      await said(JOB_RUNNING);
+      const { waitForLogLine, die } = startShopRelease(shop, { checks }, createJobWorkspace());
+      await waitForLogLine(JOB_RUNNING);
       await die();
       expect(listJobs(shop)).toHaveLength(1);
 
@@ -160,8 +160,8 @@ describe('a Job check', () => {
   test(
     'the next run does not retry a check Job that failed while the runner was lost',
     inShop({}, async (shop) => {
-      const { said, die } = startShopRelease(shop, { checks }, createJobWorkspace());
-      await said(JOB_RUNNING);
+      const { waitForLogLine, die } = startShopRelease(shop, { checks }, createJobWorkspace());
+      await waitForLogLine(JOB_RUNNING);
       await die();
       await finishNextJob(shop, 1);
 

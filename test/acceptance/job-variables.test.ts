@@ -68,7 +68,7 @@ describe('an `INPUT_*` environment variable of the job', () => {
     "a job's `INPUT_*` variables do not block an abort",
     inShop({}, async (shop) => {
       const running = startShopRelease(shop, { interval: '60s' });
-      await running.said(HOLDING_WEIGHT);
+      await running.waitForLogLine(HOLDING_WEIGHT);
       await shop.release({ command: 'abort', image: '' }, { env: { INPUT_CONTEXTS: 'a', INPUT_ENV: 'prod' } });
 
       expect((await running.ended).outputs).toMatchObject({ status: 'aborted' });

@@ -16,7 +16,7 @@ describe.concurrent('`on-cancel: keep`', () => {
     '`on-cancel: keep` pauses the rollout at its weight, and a later job resumes it',
     inShop({ rps: 20, post: true }, async (shop) => {
       const run = startShopRelease(shop, { interval: '3s', 'on-cancel': 'keep' });
-      await run.said(HOLDING_WEIGHT);
+      await run.waitForLogLine(HOLDING_WEIGHT);
       const cancelled = await run.cancel();
 
       expectStatus(cancelled, 'paused', 'cancelled', 0);

@@ -33,7 +33,7 @@ describe.concurrent("the guide's load test recipes", () => {
     'a load test in a second job aborts the release when it fails',
     inShop({ rps: 20 }, async (shop) => {
       const release = startShopRelease(shop, { interval: '60s' });
-      await release.said(HOLDING_WEIGHT);
+      await release.waitForLogLine(HOLDING_WEIGHT);
       const clearedInputs = { image: '', route: '', weights: '', interval: '', drain: '' };
       const abortStep = await shop.release({ ...clearedInputs, ...readRecipeInputs(shop, separateLoadJob) });
 

@@ -225,7 +225,7 @@ describe.concurrent('`load` without metrics', () => {
       const deletedPods = new Set<string>();
       const served = servePodApp(shop, { change: (reply, { pod }) => (deletedPods.has(pod) ? null : reply) });
       const run = startShopRelease(shop, { ...LOAD_INPUTS, interval: '30s' });
-      await run.said(UNDER_LOAD);
+      await run.waitForLogLine(UNDER_LOAD);
       await shop.until('requests', () => served.filter(isServedByCanary).length > 10);
       const name = served.find(isServedByCanary)?.pod ?? '';
       deletedPods.add(name);
@@ -250,7 +250,7 @@ describe.concurrent('`load` without metrics', () => {
         weights: '25',
         image: buildImageWithBehaviour('hang'),
       });
-      await run.said(HOLDING_WEIGHT);
+      await run.waitForLogLine(HOLDING_WEIGHT);
       await sendCommandByAnnotation(shop, 'promote');
       const release = await run.ended;
 
@@ -381,7 +381,7 @@ describe.concurrent('`load` and broken connections', () => {
     inShop({}, async (shop) => {
       servePodApp(shop, { change: limitChangeToCanary((reply) => ({ ...reply, afterMs: 80 })) });
       const run = startShopRelease(shop, LOAD_INPUTS);
-      await run.said(UNDER_LOAD);
+      await run.waitForLogLine(UNDER_LOAD);
       await waitMs(3_450);
       const fault = { until: Date.now() + forMs, seen: 0, hits: 0 };
       const matches = ({ path }: { readonly path: string }): boolean => {

@@ -44,9 +44,9 @@ describe.concurrent('a cohort (`match`)', () => {
     "reports a cohort's higher error rate, but does not count it as evidence at later weights",
     inShopWithCohort(async (shop) => {
       const run = startShopRelease(shop, MATCH_INPUTS);
-      await run.said(AT_WEIGHT_0);
+      await run.waitForLogLine(AT_WEIGHT_0);
       setPodErrorRate(shop, 'checkout-canary', 0.15);
-      await run.said(SETTING_WEIGHT_20);
+      await run.waitForLogLine(SETTING_WEIGHT_20);
       setPodErrorRate(shop, 'checkout-canary', 0);
       const release = await run.ended;
 
@@ -84,9 +84,9 @@ describe.concurrent('a cohort (`match`)', () => {
     'does not roll back the cohort for an outage of both versions',
     inShopWithCohort(async (shop) => {
       const run = startShopRelease(shop, MATCH_INPUTS);
-      await run.said(AT_WEIGHT_0);
+      await run.waitForLogLine(AT_WEIGHT_0);
       setPodErrorRate(shop, 'checkout', 0.9);
-      await run.said(MATCH_STEP_OVER);
+      await run.waitForLogLine(MATCH_STEP_OVER);
       setPodErrorRate(shop, 'checkout', 0);
 
       expectStatus(await run.ended, 'promoted', 'completed', 0);
@@ -109,7 +109,7 @@ describe.concurrent('a cohort (`match`)', () => {
     '`promote` during the `match` step moves to the first weight, and does not skip the analysis',
     inShopWithCohort(async (shop) => {
       const run = startShopRelease(shop, { ...MATCH_INPUTS, 'match-for': '1h' });
-      await run.said(AT_WEIGHT_0);
+      await run.waitForLogLine(AT_WEIGHT_0);
       setPodErrorRate(shop, 'checkout-canary', 0.3);
       await runCommandJob(shop, 'promote');
       const release = await run.ended;

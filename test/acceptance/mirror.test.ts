@@ -69,7 +69,7 @@ describe.concurrent('traffic mirroring', () => {
     '`abort` stops mirroring and restores the route',
     inShopWithMirroring(async (shop) => {
       const run = startShopRelease(shop, { ...MIRROR_INPUTS, interval: '60s' });
-      await run.said(AT_WEIGHT_0);
+      await run.waitForLogLine(AT_WEIGHT_0);
       await runCommandJob(shop, 'abort');
 
       expectStatus(await run.ended, 'aborted', 'aborted-by-user', 1);

@@ -103,7 +103,7 @@ describe.concurrent('a mutable tag that stable already uses', () => {
     inShopOnLatestTag(buildLatestTagShop(), async (shop, oldDigest) => {
       pushLatestTag(shop, 'bad');
       const running = startShopRelease(shop, { ...LATEST_INPUTS, metrics: ERRORS_METRIC, interval: '20s' });
-      await running.said(/Step 1\/1/);
+      await running.waitForLogLine(/Step 1\/1/);
       injectCanaryErrors(shop);
 
       expectStatus(await running.ended, 'rolled-back', 'metric-failed', 1);
@@ -165,11 +165,11 @@ describe.concurrent('a mutable tag that stable already uses', () => {
     inShopOnLatestTag(buildLatestTagShop(), async (shop, oldDigest) => {
       pushLatestTag(shop, 'second');
       const first = startShopRelease(shop, LATEST_INPUTS);
-      await first.said(/Pinning stable/);
+      await first.waitForLogLine(/Pinning stable/);
       await shop.until('the pinned digest', () => readShopStableImage(shop) !== LATEST_IMAGE);
       await first.die();
       const second = startShopRelease(shop, { ...LATEST_INPUTS, interval: '10s' });
-      await second.said(/Step 1\/1/);
+      await second.waitForLogLine(/Step 1\/1/);
       await second.die();
       expect(listStableDigests(shop)).toEqual([oldDigest]);
       const canaryCount = filterApiCalls(shop.cluster.writes(), 'create', 'deployments').length;

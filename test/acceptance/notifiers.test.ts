@@ -128,7 +128,7 @@ describe.concurrent('all notification targets together', () => {
     inShopWithNotifiers({}, async ({ shop, targets: receivers, env }) => {
       const steps = '- { weight: 50, interval: 3s, approval: true }';
       const run = startShopRelease(shop, { ...receivers.inputs, weights: '', interval: '', steps }, { env });
-      await run.said(HOLDING_WEIGHT);
+      await run.waitForLogLine(HOLDING_WEIGHT);
       await failNotificationTargets(receivers, '500');
       await sleep(20_000);
       receivers.fault = () => null;
@@ -152,7 +152,7 @@ describe.concurrent('all notification targets together', () => {
     'a sweep finalises the Slack message of a lost runner',
     inShopWithNotifiers({}, async ({ shop, targets: receivers, env, job }) => {
       const run = startShopRelease(shop, { ...receivers.inputs, interval: '60s' }, { env });
-      await run.said(HOLDING_WEIGHT);
+      await run.waitForLogLine(HOLDING_WEIGHT);
       await run.die();
       await job(buildCommandInputs('sweep'));
 
@@ -236,7 +236,7 @@ describe.concurrent('failing notification targets', () => {
           { ...receivers.inputs, interval: '60s', drain: '4s', 'on-cancel': onCancel },
           { env },
         );
-        await run.said(HOLDING_WEIGHT);
+        await run.waitForLogLine(HOLDING_WEIGHT);
 
         expect((await run.cancel()).outputs).toMatchObject({ status });
       })(),

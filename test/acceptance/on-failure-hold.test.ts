@@ -100,7 +100,7 @@ describe.concurrent('on-failure: hold', () => {
     '`on-failure: hold` does not keep the canary after an abort',
     inShop({ rps: 50 }, async (shop) => {
       const run = startShopRelease(shop, HOLD_INPUTS);
-      await run.said(AT_WEIGHT_50);
+      await run.waitForLogLine(AT_WEIGHT_50);
       await sendCommandByAnnotation(shop, 'abort');
       expectStatus(await run.ended, 'aborted', 'aborted-by-user', 1);
       await expectCleanedUp(shop);
@@ -112,7 +112,7 @@ describe.concurrent('on-failure: hold', () => {
     (line) =>
       inShop({ rps: 50 }, async (shop) => {
         const run = startShopRelease(shop, FAILING_INPUTS);
-        await run.said(line);
+        await run.waitForLogLine(line);
         await run.die();
         await waitMs(120_000);
         expectStatus(await runCommandJob(shop, 'sweep'), 'accepted', 'swept', 0);

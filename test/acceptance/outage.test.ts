@@ -247,7 +247,7 @@ describe('ingress-nginx while stable has no ready pod', () => {
   test('rolls back and reports 503s if stable is scaled to zero behind ingress-nginx', () =>
     inShopWithTraffic(SETUP, async (shop) => {
       const run = startShopRelease(shop, { ...INPUTS, interval: '1m' }, LONG_TIMEOUT);
-      await run.said(HOLDING_WEIGHT);
+      await run.waitForLogLine(HOLDING_WEIGHT);
       patchClusterObject(shop.cluster, shop.object('Deployment', 'checkout'), { spec: { replicas: 0 } });
       const release = await run.ended;
 

@@ -108,7 +108,7 @@ describe.concurrent.each([
     inShop({ ...objects, post: true }, async (shop) => {
       const before = await open(shop);
       const run = startShopRelease(shop, { ...inputs, interval: '60s' });
-      await run.said(HOLDING_WEIGHT);
+      await run.waitForLogLine(HOLDING_WEIGHT);
       const release = await run.cancel();
 
       expectStatus(getFinalStepOutcome(release), 'aborted', 'cancelled', 1);
@@ -121,7 +121,7 @@ describe.concurrent.each([
     inShop(objects, async (shop) => {
       const before = await open(shop);
       const run = startShopRelease(shop, { ...inputs, interval: '60s' });
-      await run.said(HOLDING_WEIGHT);
+      await run.waitForLogLine(HOLDING_WEIGHT);
       await run.die();
       await runCommandJob(shop, 'sweep', { deployment: '' });
 
@@ -187,7 +187,7 @@ describe.concurrent('`canary-deployment` with a router', () => {
     inShop(PAIR_WITH_ROUTE, async (shop) => {
       await startRouteTraffic(shop);
       const run = startShopRelease(shop, { ...ROUTE_INPUTS, interval: '60s' });
-      await run.said(HOLDING_WEIGHT);
+      await run.waitForLogLine(HOLDING_WEIGHT);
       const otherImage = 'registry.example/checkout:1.4.3';
       const patch = { spec: { template: { spec: { containers: [{ name: 'checkout', image: otherImage }] } } } };
       await fetch(new URL('/apis/apps/v1/namespaces/shop/deployments/checkout-b', shop.cluster.url), {

@@ -155,7 +155,7 @@ describe.concurrent('policies that select stable but not the canary', () => {
     'the next run deletes and recreates the policy copies that a dead runner left',
     inShopWithPolicies({}, async (shop) => {
       const run = startShopRelease(shop, { copy: COPIED_KINDS, interval: '50s' });
-      await run.said(HOLDING_50_S);
+      await run.waitForLogLine(HOLDING_50_S);
       await run.die();
       expect(listPolicyWrites(shop, 'delete')).toEqual([]);
 

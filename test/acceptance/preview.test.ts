@@ -49,7 +49,7 @@ const testWithTraffic = (name: string, body: (shop: Shop) => Promise<void>): voi
 describe.concurrent('a preview', () => {
   testWithTraffic('serves the new version to testers, and to no user before the first weight', async (shop) => {
     const release = startShopRelease(shop, { ...PREVIEW_APPROVAL_INPUTS, metrics: ERRORS_METRIC });
-    await release.said(AWAITING_APPROVAL);
+    await release.waitForLogLine(AWAITING_APPROVAL);
     const stop = shop.traffic.start({ rps: 20, target: 'httproute/preview-checkout' });
     await shop.until('testers', () => shop.traffic.records.filter(isTesterRequest).length > 40);
     stop();
@@ -79,10 +79,10 @@ describe.concurrent('a preview', () => {
       interval: '20s',
       metrics: ERRORS_METRIC,
     });
-    await release.said(AT_WEIGHT_50);
+    await release.waitForLogLine(AT_WEIGHT_50);
     injectPreviewErrors(shop);
     const stop = shop.traffic.start({ rps: 200, target: 'httproute/preview-checkout' });
-    await release.said(STEPS_PASSED);
+    await release.waitForLogLine(STEPS_PASSED);
     stop();
     const ended = await release.ended;
 
@@ -94,7 +94,7 @@ describe.concurrent('a preview', () => {
 
   testWithTraffic('`abort` removes the preview before any user has reached the canary', async (shop) => {
     const release = startShopRelease(shop, PREVIEW_APPROVAL_INPUTS);
-    await release.said(AWAITING_APPROVAL);
+    await release.waitForLogLine(AWAITING_APPROVAL);
     await runCommandJob(shop, 'abort');
     const ended = await release.ended;
 
@@ -105,7 +105,7 @@ describe.concurrent('a preview', () => {
 
   testWithTraffic('`promote` at weight 0 still analyses the canary with traffic', async (shop) => {
     const release = startShopRelease(shop, { ...PREVIEW_APPROVAL_INPUTS, metrics: ERRORS_METRIC });
-    await release.said(AWAITING_APPROVAL);
+    await release.waitForLogLine(AWAITING_APPROVAL);
     await runCommandJob(shop, 'promote');
     const ended = await release.ended;
 
@@ -127,7 +127,7 @@ describe.concurrent('a preview', () => {
 
   testWithTraffic('a sweep removes the preview of a dead runner', async (shop) => {
     const release = startShopRelease(shop, PREVIEW_APPROVAL_INPUTS);
-    await release.said(AWAITING_APPROVAL);
+    await release.waitForLogLine(AWAITING_APPROVAL);
     const killedRun = await release.die();
     expect(killedRun.signal).toBe('SIGKILL');
     expect(readSavedState(shop)?.phase).toBe('progressing');

@@ -10,7 +10,7 @@ test(
   "with `promote-at: last-step`, a cancellation during stable's update halts, and `promote` finishes it",
   inShop({ rps: 50 }, async (shop) => {
     const run = startShopRelease(shop, IN_PLACE_INPUTS);
-    await run.said(AWAITING_STABLE);
+    await run.waitForLogLine(AWAITING_STABLE);
     const cancelled = await run.cancel();
 
     expect(cancelled.outputs, cancelled.stdout).toMatchObject({ status: 'halted', 'reason-code': 'cancelled' });

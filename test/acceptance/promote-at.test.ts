@@ -117,7 +117,7 @@ describe.concurrent('`promote-at: last-step` after a runner dies', () => {
     (_, line) =>
       inShop({ rps: 20 }, async (shop) => {
         const run = startShopRelease(shop, { ...IN_PLACE_INPUTS, weights: '50' });
-        await run.said(line);
+        await run.waitForLogLine(line);
         expect((await run.die()).signal).toBe('SIGKILL');
         const next: ReleaseRun = await shop.release({ ...IN_PLACE_INPUTS, weights: '50' });
 

@@ -113,7 +113,7 @@ test(
   'rolls back when the only canary pod is evicted, and names the eviction as the reason',
   inShop(LIFECYCLE_SHOP_OPTIONS, async (shop) => {
     const run = startShopRelease(shop, { ...TWO_STEP_INPUTS, interval: '10m' }, LONG_TIMEOUT);
-    await run.said(HOLDING_WEIGHT);
+    await run.waitForLogLine(HOLDING_WEIGHT);
     await waitMs(30_000);
     shop.cluster.pace.stopDelayMs = 30_000;
     evictAppPods(shop, 'checkout-canary', 20_000);
@@ -215,7 +215,7 @@ describe('a stable that can no longer be updated', () => {
   )('rolls back if stable is %s during a step, with `promote-at: %s`', (changeName, promoteAt) =>
     inShop(LIFECYCLE_SHOP_OPTIONS, async (shop) => {
       const run = startShopRelease(shop, { ...TWO_STEP_INPUTS, 'promote-at': promoteAt }, LONG_TIMEOUT);
-      await run.said(HOLDING_WEIGHT);
+      await run.waitForLogLine(HOLDING_WEIGHT);
       CHANGES[changeName]?.(shop);
 
       expectStatus(await run.ended, 'rolled-back', 'stable-changed', 1);
@@ -228,7 +228,7 @@ describe('a stable that can no longer be updated', () => {
     "rolls back if the API server rejects the dry run of stable's update",
     inShop(LIFECYCLE_SHOP_OPTIONS, async (shop) => {
       const run = startShopRelease(shop, TWO_STEP_INPUTS, LONG_TIMEOUT);
-      await run.said(HOLDING_WEIGHT);
+      await run.waitForLogLine(HOLDING_WEIGHT);
       shop.cluster.faults.push({
         matches: ({ name, verb, body }) =>
           verb === 'patch' && name === 'checkout' && JSON.stringify(body).includes(GOOD_IMAGE),
@@ -251,7 +251,7 @@ describe('a `kubectl rollout restart` of stable', () => {
     'does not treat a restart of stable during a step as a new version',
     inShop(LIFECYCLE_SHOP_OPTIONS, async (shop) => {
       const run = startShopRelease(shop, TWO_STEP_INPUTS, LONG_TIMEOUT);
-      await run.said(HOLDING_WEIGHT);
+      await run.waitForLogLine(HOLDING_WEIGHT);
       restartStable(shop);
 
       expectStatus(await run.ended, 'promoted', 'completed', 0);
@@ -281,7 +281,7 @@ test(
       { ...TWO_STEP_INPUTS, interval: '30s', kubeconfig: shop.cluster.kubeconfig(token) },
       buildNumberedRun(42),
     );
-    await run.said(HOLDING_WEIGHT);
+    await run.waitForLogLine(HOLDING_WEIGHT);
     shop.cluster.revokeToken(token);
     const release = await run.ended;
 

@@ -67,7 +67,7 @@ describe.concurrent.each(['f5f15e8', '8f64e29', 'bbafa646'])(
       inSnapshot('dead-at-20', async (shop) => {
         const id = readSavedState(shop)?.plan.target.rolloutId;
         const next = startShopRelease(shop, { weights: '20, 60' });
-        await next.said(HOLDING_WEIGHT);
+        await next.waitForLogLine(HOLDING_WEIGHT);
         await runCommandJob(shop, 'promote');
         const ended = await next.ended;
 

@@ -24,7 +24,7 @@ const listCanaryWeights = (shop: Shop, from = 0): unknown[] =>
 /** Kills the runner while it holds its last weight. Returns the number of writes up to then. */
 const killRunnerAtLastWeight = async (shop: Shop, inputs: Record<string, string>): Promise<number> => {
   const run = startShopRelease(shop, inputs);
-  await run.said(HOLDING_50_S);
+  await run.waitForLogLine(HOLDING_50_S);
   const killedRun = await run.die();
   expect(killedRun.signal).toBe('SIGKILL');
   return shop.cluster.writes().length;
@@ -46,7 +46,7 @@ describe.concurrent('the next run after a runner dies', () => {
       const writeCount = await killRunnerAtLastWeight(shop, { ...TWO_STEPS, metrics: ERRORS_METRIC });
       const id = readSavedState(shop)?.plan.target.rolloutId;
       const next = startShopRelease(shop, { ...TWO_STEPS, metrics: ERRORS_METRIC });
-      await next.said(HOLDING_WEIGHT);
+      await next.waitForLogLine(HOLDING_WEIGHT);
       await runCommandJob(shop, 'promote');
       const ended = await next.ended;
 
@@ -103,9 +103,9 @@ describe.concurrent('two releases of one Deployment', () => {
     'a second release waits for the lock up to `lock-wait`, and then runs',
     inShop({ rps: 20 }, async (shop) => {
       const first = startShopRelease(shop, { interval: '3s' });
-      await first.said(HOLDING_WEIGHT);
+      await first.waitForLogLine(HOLDING_WEIGHT);
       const second = startShopRelease(shop, { image: OTHER_IMAGE, 'lock-wait': '60s' });
-      await second.said(AWAITING_LOCK);
+      await second.waitForLogLine(AWAITING_LOCK);
       const [firstRelease, secondRelease] = [await first.ended, await second.ended];
 
       expectStatus(firstRelease, 'promoted', 'completed', 0);
@@ -121,7 +121,7 @@ describe.concurrent('two releases of one Deployment', () => {
     "rejects a second release with `lock-wait: 0s`, and names the lock holder's run, step and start time",
     inShop({ rps: 20 }, async (shop) => {
       const first = startShopRelease(shop, { weights: '20, 60', interval: '60s' });
-      await first.said(HOLDING_WEIGHT);
+      await first.waitForLogLine(HOLDING_WEIGHT);
       const writersBefore = shop.cluster.writes().map(({ userAgent }) => userAgent);
       const second = await shop.release({ image: OTHER_IMAGE, 'lock-wait': '0s' });
       const writersAfter = shop.cluster.writes().map(({ userAgent }) => userAgent);

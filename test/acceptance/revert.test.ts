@@ -131,7 +131,7 @@ test(
       steps: '[{ weight: 20, interval: 1s, approval: true }, { weight: 60 }]',
     };
     const run = startShopRelease(shop, inputs, LONG_TIMEOUT);
-    await run.said(/aiting for approval/);
+    await run.waitForLogLine(/aiting for approval/);
     await run.die();
 
     await expectReverted(shop, await runImageRelease(shop, STABLE_IMAGE, inputs));

@@ -21,7 +21,7 @@ export interface ResultRolloutEntry {
 export interface RunningRelease {
   readonly ended: Promise<ReleaseRun>;
   /** Resolves when a log line matches. Fails if the run ends without such a line. */
-  said(pattern: RegExp): Promise<void>;
+  waitForLogLine(pattern: RegExp): Promise<void>;
   /** Simulates a lost runner: the process gets no catchable signal, and the post step does not run. */
   readonly die: () => Promise<ReleaseRun>;
   /** Cancels the workflow run. */
@@ -56,7 +56,7 @@ export const startShopRelease = (
     controller.abort();
     return ended;
   };
-  return { ended, said: waitForLogLine, die: stopWith(die), cancel: stopWith(cancel) };
+  return { ended, waitForLogLine, die: stopWith(die), cancel: stopWith(cancel) };
 };
 
 /** Returns run options that make this GitHub user the actor of the run. */

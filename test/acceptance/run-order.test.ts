@@ -54,7 +54,7 @@ describe('a command from a job of another workflow run', () => {
     'the `if: failure()` job of another workflow run does not abort the running rollout',
     inShop(LIFECYCLE_SHOP_OPTIONS, async (shop) => {
       const run = startShopRelease(shop, TWO_STEP_INPUTS, buildNumberedRun(42));
-      await run.said(HOLDING_WEIGHT);
+      await run.waitForLogLine(HOLDING_WEIGHT);
 
       expectStatus(
         await shop.release(buildCommandInputs('abort'), buildNumberedRun(43, FINISH_JOB)),

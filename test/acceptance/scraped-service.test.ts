@@ -158,9 +158,9 @@ describe.concurrent("the canary's copy of the Service through which Prometheus d
   ])('the metrics Service copy of a killed run is deleted by %s', (_who, next, status) =>
     inShopWithServiceMonitor(async (shop) => {
       const run = startShopRelease(shop, { ...ANALYSED_INPUTS, interval: '50s' });
-      await run.said(HOLDING_50_S);
+      await run.waitForLogLine(HOLDING_50_S);
       await run.die();
-      expect(shop.remains()).toContain(`Service ${COPY_NAME}`);
+      expect(shop.listLeftovers()).toContain(`Service ${COPY_NAME}`);
 
       await expectCopyRemoved(shop, await next(shop), status);
     })(),

@@ -77,7 +77,7 @@ describe.concurrent('a runner that dies with `route: selector`', () => {
     inSelectorShop(async (shop) => {
       const die = new AbortController();
       const run = startShopRelease(shop, { ...INPUTS, 'keep-stable': '10m' }, { die: die.signal });
-      await run.said(AT_WEIGHT_100);
+      await run.waitForLogLine(AT_WEIGHT_100);
       const matches = ({ verb, resource }: { readonly verb: string; readonly resource: string }): boolean => {
         if (die.signal.aborted || verb !== 'patch' || resource !== 'services') return false;
         die.abort();

@@ -63,9 +63,9 @@ describe.concurrent('blue-green without a router', () => {
     "`strategy: blue-green` switches the Service's selector if no route points to the Service",
     inSelectorShop(async (shop) => {
       const run = startShopRelease(shop, AUTO_DETECT_INPUTS);
-      await run.said(AT_WEIGHT_0);
+      await run.waitForLogLine(AT_WEIGHT_0);
       expect(listServedVersions(shop)).toEqual([OLD_VERSION]);
-      await run.said(AT_WEIGHT_100);
+      await run.waitForLogLine(AT_WEIGHT_100);
       expect(readCheckoutSelector(shop)).toEqual(CANARY_SELECTOR);
       expect(shop.object('Deployment', 'checkout-canary')['status']).toMatchObject({ readyReplicas: 3 });
       expect(shop.object('Deployment', 'checkout')['status']).toMatchObject({ readyReplicas: 3 });
@@ -258,7 +258,7 @@ describe.concurrent('switching the selector back', () => {
   ])('switches the selector back within a second of %s', (trigger, code) =>
     inSelectorShop(async (shop) => {
       const run = startShopRelease(shop, LONG_HOLD_INPUTS);
-      await run.said(AT_WEIGHT_100);
+      await run.waitForLogLine(AT_WEIGHT_100);
       await waitMs(1_000);
       const requestTime = Date.now();
       void (trigger === 'abort' ? sendCommandByAnnotation(shop, 'abort') : run.cancel());
@@ -318,7 +318,7 @@ describe.concurrent('switching the selector back', () => {
     "the watchdog's patch switches the selector back, and touches no other Service",
     inSelectorShop(async (shop) => {
       const run = startShopRelease(shop, { ...LONG_HOLD_INPUTS, ...setUpWatchdogAccount(shop) });
-      await run.said(AT_WEIGHT_100);
+      await run.waitForLogLine(AT_WEIGHT_100);
       await run.die();
       const [job] = shop.cluster.list('batch/v1', 'Job', 'shop');
       type Pod = { template: { spec: { containers: [{ args: string[]; env: object[] }] } } };
@@ -342,7 +342,7 @@ describe.concurrent('switching the selector back', () => {
     'retries switching the selector back after the API server rejects it several times',
     inSelectorShop(async (shop) => {
       const run = startShopRelease(shop, LONG_HOLD_INPUTS);
-      await run.said(AT_WEIGHT_100);
+      await run.waitForLogLine(AT_WEIGHT_100);
       const refusals = { left: 5 };
       shop.cluster.faults.push({
         matches: ({ verb, resource, name }) =>
@@ -361,7 +361,7 @@ describe.concurrent('switching the selector back', () => {
     'rolls back without a second switch if Helm or GitOps resets the selector',
     inSelectorShop(async (shop) => {
       const run = startShopRelease(shop, LONG_HOLD_INPUTS);
-      await run.said(AT_WEIGHT_100);
+      await run.waitForLogLine(AT_WEIGHT_100);
       setSelector(shop, { app: 'checkout' });
 
       expectStatus(await run.ended, 'rolled-back', 'route-changed', 1);
@@ -402,7 +402,7 @@ describe.concurrent('the Service of a selector switch', () => {
     inSelectorShop(
       async (shop) => {
         const run = startShopRelease(shop, { ...ANALYSED_INPUTS, service: 'checkout' });
-        await run.said(AT_WEIGHT_100);
+        await run.waitForLogLine(AT_WEIGHT_100);
         expect(shop.object('Service', 'checkout-canary').spec).toMatchObject({ selector: { tier: 'web-canary' } });
         expect(readCheckoutSelector(shop)).toEqual(CANARY_SELECTOR);
         expectStatus(await run.ended, 'promoted', 'completed', 0);

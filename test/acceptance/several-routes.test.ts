@@ -69,7 +69,7 @@ describe.concurrent('several routes to one Service', () => {
     'rolls back and cleans up if one of two routes is deleted during a step',
     inShopWithTwoRoutes(async (shop) => {
       const run = startShopRelease(shop, { route: 'httproute/checkout\nhttproute/admin', interval: '30s' });
-      await run.said(HOLDING_WEIGHT);
+      await run.waitForLogLine(HOLDING_WEIGHT);
       await fetch(new URL('/apis/gateway.networking.k8s.io/v1/namespaces/shop/httproutes/admin', shop.cluster.url), {
         method: 'DELETE',
         headers: { authorization: `Bearer ${shop.cluster.adminToken}` },

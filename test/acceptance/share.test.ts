@@ -30,7 +30,7 @@ describe.concurrent('confirmation of a weight that the router applies correctly'
     "confirms the weight when a late Prometheus response spans the canary's scale-up",
     inShop({ rps: 100, pace: { startDelayMs: 7_000 } }, async (shop) => {
       const release = startShopRelease(shop, WEIGHT_25_INPUTS);
-      await release.said(AT_WEIGHT_25);
+      await release.waitForLogLine(AT_WEIGHT_25);
       await waitMs(1_500);
       const outageEnd = Date.now() + 7_000;
       shop.prometheus.faults.push({ matches: () => Date.now() < outageEnd, answer: { kind: 'status', code: 503 } });
@@ -44,7 +44,7 @@ test(
   'rolls back if the router sends far more than the weight, even if some stable pods have no metrics',
   withUnknownPods(async (shop) => {
     const release = startShopRelease(shop, WEIGHT_25_INPUTS);
-    await release.said(AT_WEIGHT_25);
+    await release.waitForLogLine(AT_WEIGHT_25);
     const { rules } = shop.cluster.dataPlane;
     const rule = rules.get('httproute/shop/checkout')?.[0] ?? expect.fail('no rule');
     rules.set(rule.route, [{ ...rule, backends: rule.backends.map((backend) => ({ ...backend, weight: 1 })) }]);

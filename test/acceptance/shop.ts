@@ -67,7 +67,7 @@ export interface Shop extends Sandbox {
    * Lists the canary objects, labels and annotations that a rollout left. Pods and ReplicaSets are garbage-collected
    * later.
    */
-  remains(): string[];
+  listLeftovers(): string[];
   object(kind: keyof typeof API_VERSION_BY_KIND, name: string): KubeObject;
 }
 
@@ -168,7 +168,7 @@ export const openShop = async (options: ShopOptions = {}): Promise<Shop> => {
   }
   return {
     ...sandbox,
-    remains: () => listRolloutLeftovers(sandbox),
+    listLeftovers: () => listRolloutLeftovers(sandbox),
     object: (kind, name) => {
       const object = sandbox.cluster.get(API_VERSION_BY_KIND[kind], kind, 'shop', name);
       if (object === null) throw new Error(`${kind} ${name} is not there`);
@@ -217,7 +217,7 @@ export const inShop =
 /** Asserts that the run wrote nothing to the cluster. */
 export const expectClusterUntouched = (shop: Shop): void => {
   expect(shop.cluster.writes().map(({ verb, resource, name }) => `${verb} ${resource} ${name}`)).toEqual([]);
-  expect(shop.remains()).toEqual([]);
+  expect(shop.listLeftovers()).toEqual([]);
 };
 
 export const expectRejected = (shop: Shop, release: ReleaseRun, code: string): void => {
@@ -228,9 +228,9 @@ export const expectRejected = (shop: Shop, release: ReleaseRun, code: string): v
 
 /** Asserts that the rollout left nothing behind. Only pods and ReplicaSets may wait for the garbage collector. */
 export const expectCleanedUp = async (shop: Shop): Promise<void> => {
-  const leftovers = shop.remains().filter((text) => !/(^| on )(Pod|ReplicaSet) /.test(text));
+  const leftovers = shop.listLeftovers().filter((text) => !/(^| on )(Pod|ReplicaSet) /.test(text));
   expect(leftovers).toEqual([]);
-  await shop.until('garbage collection', () => shop.remains().length === 0);
+  await shop.until('garbage collection', () => shop.listLeftovers().length === 0);
 };
 
 export interface JsonPatchStep {

@@ -117,7 +117,7 @@ describe.concurrent('sticky: true', () => {
       expectAtMostOneCanaryVisit(shop);
 
       const next = startShopRelease(shop, { ...STICKY_INPUTS, weights: '50', interval: '60s' });
-      await next.said(HOLDING_WEIGHT);
+      await next.waitForLogLine(HOLDING_WEIGHT);
       await waitMs(3_000);
       const visits = [...versionsByClient(shop.traffic.records).values()].map(({ length }) => length);
       // The four lengths are for clients that reached no canary, only the second, only the first, or both.
@@ -136,7 +136,7 @@ describe.concurrent('sticky: true', () => {
         weights: '50',
         interval: '60s',
       });
-      await run.said(AT_WEIGHT_50);
+      await run.waitForLogLine(AT_WEIGHT_50);
       await waitMs(3_000);
       await run.die();
       const [job] = shop.cluster.list('batch/v1', 'Job', 'shop');
@@ -192,7 +192,7 @@ describe.concurrent('sticky: true', () => {
     'keeps the affinity cookie when the next run resumes the rollout',
     inShopWithClients(async (shop) => {
       const run = startShopRelease(shop, STICKY_INPUTS);
-      await run.said(AT_WEIGHT_50);
+      await run.waitForLogLine(AT_WEIGHT_50);
       await run.die();
 
       expectStatus(await shop.release(STICKY_INPUTS), 'promoted', 'completed', 0);

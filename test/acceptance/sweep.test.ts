@@ -190,7 +190,7 @@ describe.concurrent('a sweep after a runner died', () => {
     inShop({ rps: 20 }, async (shop) => {
       const before = cloneSpec(shop.object('HTTPRoute', 'checkout'));
       const run = startShopRelease(shop, { interval: '60s' });
-      await run.said(HOLDING_WEIGHT);
+      await run.waitForLogLine(HOLDING_WEIGHT);
       await run.die();
       const sweep = await runSweep(shop);
 
@@ -208,7 +208,7 @@ describe.concurrent('a sweep after a runner died', () => {
     inShop({ rps: 20 }, async (shop) => {
       shop.cluster.pace.startDelayMs = 1_000;
       const run = startShopRelease(shop);
-      await run.said(AWAITING_STABLE);
+      await run.waitForLogLine(AWAITING_STABLE);
       await run.die();
       const sweep = await runSweep(shop);
 
@@ -226,7 +226,7 @@ describe.concurrent('a sweep after a runner died', () => {
       const emptySweep = await runSweep(shop);
       expectClusterUntouched(shop);
       const run = startShopRelease(shop, { interval: '60s' });
-      await run.said(HOLDING_WEIGHT);
+      await run.waitForLogLine(HOLDING_WEIGHT);
       const sweep = await runSweep(shop, '*');
       await runCommandJob(shop, 'abort');
       const ended = await run.ended;

@@ -115,7 +115,7 @@ describe.concurrent('a rollout with `cluster-name`', () => {
     inShop({ github: GITHUB_OPTIONS }, async (shop) => {
       const reports = { comment: 'auto', 'commit-status': 'auto' };
       const release = startShopRelease(shop, { ...reports, interval: '60s', 'cluster-name': 'eu' }, { event });
-      await release.said(HOLDING_WEIGHT);
+      await release.waitForLogLine(HOLDING_WEIGHT);
       await release.die();
       const abort = await shop.release(
         { ...reports, command: 'abort', image: '' },

@@ -66,7 +66,7 @@ describe.concurrent('a metrics provider with delayed data', () => {
         Number(/1 request every 10s: about (\d+)/.exec(summary)?.[1]),
       );
       expect(run.everything).not.toMatch(new RegExp(`not analysed|${PROVIDER_API_KEY}`));
-      await shop.until('the deletion of the canary', () => shop.remains().length === 0);
+      await shop.until('the deletion of the canary', () => shop.listLeftovers().length === 0);
     }),
   );
 

@@ -91,7 +91,7 @@ describe.concurrent('one of several `clusters`', () => {
     'a sweep writes the final comment row of a cluster whose runner was lost',
     inShop({ github }, async (shop) => {
       const release = startShopRelease(shop, { ...EU_INPUTS, interval: '60s' }, { event });
-      await release.said(HOLDING_WEIGHT);
+      await release.waitForLogLine(HOLDING_WEIGHT);
       await release.die();
       await runCommandJob(shop, 'sweep', REPORTING_INPUTS);
 

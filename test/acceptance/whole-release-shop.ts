@@ -95,7 +95,7 @@ export const inWholeReleaseShop = (
 /** Asserts that the release left nothing behind. `secrets` names the application's own Secrets, which must remain. */
 export const expectWholeReleaseCleanedUp = (shop: Shop, secrets: readonly string[] = ['mail']): void => {
   const leftovers = shop
-    .remains()
+    .listLeftovers()
     .filter((text) => !/(^| on )(Pod|ReplicaSet) /.test(text) && !KEPT_ANNOTATIONS.some((key) => text.startsWith(key)));
   expect(leftovers).toEqual([]);
   const names = shop.cluster.list('v1', 'Secret', 'shop').map(({ metadata }) => metadata.name);

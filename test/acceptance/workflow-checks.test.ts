@@ -36,13 +36,19 @@ on:
 jobs: {}
 `;
 
-const buildSmokeTestWorkflow = (plays: MockWorkflow['plays'], changes: Partial<MockWorkflow> = {}): MockWorkflow => ({
+const buildSmokeTestWorkflow = (
+  plays: MockWorkflow['customiseRun'],
+  changes: Partial<MockWorkflow> = {},
+): MockWorkflow => ({
   ...{ file: 'smoke-test.yml', text: WORKFLOW_YAML, ...changes },
-  ...(plays === undefined ? {} : { plays }),
+  ...(plays === undefined ? {} : { customiseRun: plays }),
 });
 
 /** Returns the options for a shop whose repository has a smoke test workflow. `plays` controls how its runs behave. */
-const buildShopWithSmokeTest = (plays?: MockWorkflow['plays'], options: ShopOptions['github'] = {}): ShopOptions => ({
+const buildShopWithSmokeTest = (
+  plays?: MockWorkflow['customiseRun'],
+  options: ShopOptions['github'] = {},
+): ShopOptions => ({
   rps: 50,
   github: { workflows: [buildSmokeTestWorkflow(plays)], ...options },
 });
@@ -131,7 +137,7 @@ describe.concurrent('a workflow check', () => {
         { checks: CHECKS, interval: '60s', metrics: '- preset: http', scrape: 'off' },
         { event: PUSH_TO_MAIN },
       );
-      await running.said(HOLDING_WEIGHT);
+      await running.waitForLogLine(HOLDING_WEIGHT);
       injectCanaryErrors(shop);
       const release = await running.ended;
 
@@ -174,7 +180,7 @@ describe.concurrent("GitHub's API during a workflow check", () => {
         { checks: `${CHECKS}\n  within: 3m` },
         { event: PUSH_TO_MAIN, timeoutMs: 600_000 },
       );
-      await running.said(SECOND_SMOKE_TEST_RUNNING);
+      await running.waitForLogLine(SECOND_SMOKE_TEST_RUNNING);
       const start = Date.now();
       shop.github.faults.push({ answer: { kind: 'stall' } });
       const release = await running.ended;
@@ -192,7 +198,7 @@ describe.concurrent("GitHub's API during a workflow check", () => {
     'keeps polling a check workflow through a short GitHub outage',
     inShop(buildShopWithSmokeTest(overrideRunAtWeight('50', { takesMs: 5_000 })), async (shop) => {
       const running = startShopRelease(shop, { checks: CHECKS }, { event: PUSH_TO_MAIN });
-      await running.said(HOLDING_WEIGHT);
+      await running.waitForLogLine(HOLDING_WEIGHT);
       shop.github.faults.push({ answer: { kind: 'status', code: 502 }, times: 6 });
 
       expect((await running.ended).outputs).toMatchObject({ status: 'promoted' });
@@ -215,7 +221,7 @@ describe.concurrent('a release job that ends while it has workflow checks', () =
     'cancelling the release also cancels the running check workflow',
     inShop({ ...buildShopWithSmokeTest(overrideRunAtWeight('50', { takesMs: 600_000 })), post: true }, async (shop) => {
       const running = startShopRelease(shop, { checks: CHECKS }, { event: PUSH_TO_MAIN });
-      await running.said(HOLDING_WEIGHT);
+      await running.waitForLogLine(HOLDING_WEIGHT);
       const release = getFinalStepOutcome(await running.cancel());
 
       expect(release.outputs, release.stdout).toMatchObject({ status: 'aborted', 'reason-code': 'cancelled' });
@@ -228,7 +234,7 @@ describe.concurrent('a release job that ends while it has workflow checks', () =
     'after a runner dies, the next run follows the same check workflow run instead of starting another',
     inShop(buildShopWithSmokeTest(overrideRunAtWeight('50', { takesMs: 60_000 })), async (shop) => {
       const running = startShopRelease(shop, { checks: CHECKS }, { event: PUSH_TO_MAIN });
-      await running.said(SECOND_SMOKE_TEST_RUNNING);
+      await running.waitForLogLine(SECOND_SMOKE_TEST_RUNNING);
       await new Promise((resolve) => setTimeout(resolve, 3_000));
       await running.die();
       const release = await shop.release({ checks: CHECKS }, { event: PUSH_TO_MAIN });

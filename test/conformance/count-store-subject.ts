@@ -177,7 +177,8 @@ export const createVendorUnderTest = ({
     counts: (buckets) => provider.sample(bindVendorQueries(spec, namespace), origin, advanceToBuckets(buckets), signal),
     values: (buckets) =>
       provider.sample(bindVendorQueries(measuredSpec, namespace), origin, advanceToBuckets(buckets), signal),
-    history: async (buckets) => (await provider.history(stableQueries, origin, advanceToBuckets(buckets), signal))[0],
+    history: async (buckets) =>
+      (await provider.readHistory(stableQueries, origin, advanceToBuckets(buckets), signal))[0],
     check: async (buckets) => {
       advanceToBuckets(buckets);
       return (await provider.check(stableQueries, signal)).findings;

@@ -131,7 +131,7 @@ export const createProviderHarness = (
   ): Promise<readonly Sample[]> =>
     runWithFixture(
       () => scripted,
-      (fixture) => fixture.source.history([buildQuery(fixture)], from, POLL_TO, signal),
+      (fixture) => fixture.source.readHistory([buildQuery(fixture)], from, POLL_TO, signal),
     );
   const runCheck = (scripted: ScriptedResponse, buildQuery = buildMeasuredQuery) =>
     runWithFixture(

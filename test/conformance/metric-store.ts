@@ -65,7 +65,7 @@ export const definePrometheusServerConformanceTests = (open: () => Promise<LiveP
   const fetchSample = async (query: BoundQuery, from = context.now - 5_000, to = context.now) =>
     (await context.source.sample([query], from, to, signal))[0];
   const fetchHistory = async (query: BoundQuery, ms: number) =>
-    (await context.source.history([query], context.now - ms, context.now, signal))[0];
+    (await context.source.readHistory([query], context.now - ms, context.now, signal))[0];
   const checkQuery = async (query: BoundQuery) => (await context.source.check([query], signal)).findings;
 
   beforeAll(async () => {
@@ -158,7 +158,7 @@ export const definePrometheusServerConformanceTests = (open: () => Promise<LiveP
       const to = context.now - 30 * 24 * HOUR_MS;
       const query = buildCounterQuery();
 
-      expect(await context.source.history([query], to - 60_000, to, signal)).toMatchObject([
+      expect(await context.source.readHistory([query], to - 60_000, to, signal)).toMatchObject([
         { kind: 'no-data', why: 'empty' },
       ]);
     });

@@ -101,7 +101,7 @@ export const createRouterDriver = (
   guard: FencingGuard,
 ) => {
   const onWrite = createValidatingWriteHook(fixture);
-  const readCache = (world: ClusterSnapshot) => readSnapshotIntoCache(world, router.reads(target));
+  const readCache = (world: ClusterSnapshot) => readSnapshotIntoCache(world, router.listReads(target));
   const addFencingTokens = (world: ClusterSnapshot): ClusterSnapshot =>
     filterExistingRefs(world, [...(kept ?? []), ...written]).reduce((snapshot, ref) => {
       const object = getSnapshotObject(snapshot, ref);
@@ -113,7 +113,7 @@ export const createRouterDriver = (
       });
     }, world);
   const planWeight = (world: ClusterSnapshot, weight: BasisPoints, original: Json): readonly WriteRequest[] => {
-    const result = router.plan(readCache(world), target, toWeightOnlyTraffic(weight), guard, original);
+    const result = router.planTraffic(readCache(world), target, toWeightOnlyTraffic(weight), guard, original);
     if (!result.ok) throw new Error(result.problem);
     return result.value;
   };
@@ -124,11 +124,11 @@ export const createRouterDriver = (
   const restoreRoutes = (world: ClusterSnapshot, original: Json): ClusterSnapshot =>
     applyRequestsOrThrow(world, router.restore(readCache(world), target, original, guard), onWrite);
   const readWeight = (world: ClusterSnapshot, original: Json): BasisPoints | string => {
-    const current = router.current(readCache(world), target, original);
+    const current = router.readTraffic(readCache(world), target, original);
     return current.ok ? current.value.canary : current.problem;
   };
   const startRollout = (world: ClusterSnapshot) => ({
-    original: router.original(readCache(world), target),
+    original: router.recordOriginal(readCache(world), target),
     world: addFencingTokens(world),
   });
   /** Starts a rollout. If the router creates its own objects, also creates them at weight 0. */

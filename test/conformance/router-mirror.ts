@@ -33,12 +33,12 @@ export const defineRouterMirrorTests = (fixture: RouterFixture): void => {
     return;
   }
   const setTraffic = (snapshot: ClusterSnapshot, traffic: Traffic, original: Json): ClusterSnapshot => {
-    const planned = router.plan(driver.read(snapshot), target, traffic, guard, original);
+    const planned = router.planTraffic(driver.read(snapshot), target, traffic, guard, original);
     if (!planned.ok) throw new Error(planned.problem);
     return applyRequestsOrThrow(snapshot, planned.value, onWrite);
   };
   const readTraffic = (snapshot: ClusterSnapshot, original: Json): unknown => {
-    const current = router.current(driver.read(snapshot), target, original);
+    const current = router.readTraffic(driver.read(snapshot), target, original);
     return current.ok ? current.value : current.problem;
   };
 
@@ -53,7 +53,10 @@ export const defineRouterMirrorTests = (fixture: RouterFixture): void => {
       ]) {
         snapshot = setTraffic(snapshot, traffic, original);
         expect(readTraffic(snapshot, original)).toEqual(traffic);
-        expect(router.plan(driver.read(snapshot), target, traffic, guard, original)).toEqual({ ok: true, value: [] });
+        expect(router.planTraffic(driver.read(snapshot), target, traffic, guard, original)).toEqual({
+          ok: true,
+          value: [],
+        });
       }
     });
 

@@ -43,7 +43,7 @@ const defineCohortRoutingTests = (fixture: RouterFixture, cohort: Cohort, use: '
   const onWrite = createValidatingWriteHook(fixture);
   const guard = createFencingGuard(target.namespace, target.deployment, 'token-1', target.rolloutId);
   const driver = createRouterDriver({ ...fixture, target }, guard);
-  const createdRefs: readonly ObjectRef[] = router.creates?.(target) ?? [];
+  const createdRefs: readonly ObjectRef[] = router.listCreatedObjects?.(target) ?? [];
   const userRefs: readonly ObjectRef[] = kept ?? written;
   const fencedRefs = [...userRefs, ...createdRefs];
   const [firstWeight = 0, secondWeight = 0] = weights;
@@ -53,14 +53,14 @@ const defineCohortRoutingTests = (fixture: RouterFixture, cohort: Cohort, use: '
     mirror: 0,
   });
   const planTraffic = (snapshot: ClusterSnapshot, traffic: Traffic, original: Json): readonly WriteRequest[] => {
-    const result = router.plan(driver.read(snapshot), target, traffic, guard, original);
+    const result = router.planTraffic(driver.read(snapshot), target, traffic, guard, original);
     if (!result.ok) throw new Error(result.problem);
     return result.value;
   };
   const setTraffic = (snapshot: ClusterSnapshot, traffic: Traffic, original: Json): ClusterSnapshot =>
     applyRequestsOrThrow(snapshot, planTraffic(snapshot, traffic, original), onWrite);
   const readTraffic = (snapshot: ClusterSnapshot, original: Json): unknown => {
-    const current = router.current(driver.read(snapshot), target, original);
+    const current = router.readTraffic(driver.read(snapshot), target, original);
     return current.ok ? current.value : current.problem;
   };
 
@@ -143,7 +143,7 @@ const defineCohortRoutingTests = (fixture: RouterFixture, cohort: Cohort, use: '
       const listFindings = (snapshot: ClusterSnapshot): unknown =>
         router.check(driver.read(snapshot), target, original);
       const listCandidateRoutes = (snapshot: ClusterSnapshot): unknown =>
-        router.candidates([...snapshot.values()], { namespace: target.namespace, name: target.service ?? '' });
+        router.selectRoutes([...snapshot.values()], { namespace: target.namespace, name: target.service ?? '' });
 
       for (const weight of [0, firstWeight]) {
         const [closed, open] = [false, true].map((isOpen) =>

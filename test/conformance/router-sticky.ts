@@ -34,7 +34,7 @@ export const defineRouterStickyTests = (fixture: RouterFixture): void => {
     });
   }
   const planTraffic = (snapshot: ClusterSnapshot, traffic: Traffic, original: Json) =>
-    router.plan(driver.read(snapshot), target, traffic, guard, original);
+    router.planTraffic(driver.read(snapshot), target, traffic, guard, original);
   const setTraffic = (snapshot: ClusterSnapshot, traffic: Traffic, original: Json): ClusterSnapshot => {
     const planned = planTraffic(snapshot, traffic, original);
     if (!planned.ok) throw new Error(planned.problem);
@@ -44,7 +44,7 @@ export const defineRouterStickyTests = (fixture: RouterFixture): void => {
     return applyRequestsOrThrow(snapshot, planned.value, onWrite);
   };
   const readTraffic = (snapshot: ClusterSnapshot, original: Json): unknown => {
-    const current = router.current(driver.read(snapshot), target, original);
+    const current = router.readTraffic(driver.read(snapshot), target, original);
     return current.ok ? current.value : current.problem;
   };
   /** Runs the body on the fixture's snapshot, and on each random snapshot that the router accepts. */

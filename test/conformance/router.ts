@@ -55,8 +55,8 @@ const defineObjectCreationTests = (fixture: RouterFixture, kept: readonly Object
 
   describe('objects that the router creates', () => {
     test('lists the objects it will create in `creates` and `reads`', () => {
-      expect(router.creates?.(target)).toEqual(written);
-      for (const ref of written) expect(router.reads(target)).toContainEqual(ref);
+      expect(router.listCreatedObjects?.(target)).toEqual(written);
+      for (const ref of written) expect(router.listReads(target)).toContainEqual(ref);
     });
 
     test('creates its objects with both fencing tokens and the managed-by label, and no canary traffic', () => {
@@ -129,10 +129,15 @@ const defineObjectCreationTests = (fixture: RouterFixture, kept: readonly Object
       const { world: started, original } = driver.start(world);
       const snapshot = withDeletedObjects(driver.set(started, firstWeight, original), kept);
 
-      expect(router.current(driver.read(snapshot), target, original).ok).toBe(false);
+      expect(router.readTraffic(driver.read(snapshot), target, original).ok).toBe(false);
       expect(
-        router.plan(driver.read(snapshot), target, { canary: firstWeight, cohort: null, mirror: 0 }, guard, original)
-          .ok,
+        router.planTraffic(
+          driver.read(snapshot),
+          target,
+          { canary: firstWeight, cohort: null, mirror: 0 },
+          guard,
+          original,
+        ).ok,
       ).toBe(false);
       for (const rolledBack of [driver.set(snapshot, 0, original), driver.back(snapshot, original)])
         for (const { canary } of fixture.splits(rolledBack)) expect(canary).toBe(0);
@@ -170,24 +175,24 @@ const defineRouteRejectionTests = (fixture: RouterFixture): void => {
 
     test.each(fixture.broken)('never throws on an invalid route: $name', ({ world: broken }) => {
       const cache = driver.read(broken);
-      const original = router.original(cache, target);
+      const original = router.recordOriginal(cache, target);
 
       expect(() => {
-        router.current(cache, target, original);
-        router.plan(cache, target, toWeightOnlyTraffic(firstWeight), guard, original);
+        router.readTraffic(cache, target, original);
+        router.planTraffic(cache, target, toWeightOnlyTraffic(firstWeight), guard, original);
         router.planRollback(cache, target, guard, original);
         router.planDeferredRollback(cache, target, guard);
         router.restore(cache, target, original, guard);
         router.verify(cache, target, toWeightOnlyTraffic(firstWeight), original);
-        router.fields(cache, target);
+        router.listWrittenFields(cache, target);
         router.settleMs?.(cache, target);
       }).not.toThrow();
     });
 
     test('plans header, cookie and mirror traffic only if its capabilities include them', () => {
       const { world: snapshot, original } = driver.start(world);
-      const canPlan = (traffic: Parameters<TrafficRouter['plan']>[2]) =>
-        router.plan(driver.read(snapshot), target, traffic, guard, original).ok;
+      const canPlan = (traffic: Parameters<TrafficRouter['planTraffic']>[2]) =>
+        router.planTraffic(driver.read(snapshot), target, traffic, guard, original).ok;
       const { header, cookie, mirror } = router.abilities;
 
       expect(
@@ -202,7 +207,7 @@ const defineRouteRejectionTests = (fixture: RouterFixture): void => {
     test('plans 100% canary traffic only if its capabilities include `allTraffic`', () => {
       const { world: snapshot, original } = driver.start(world);
 
-      const result = router.plan(driver.read(snapshot), target, toWeightOnlyTraffic(10_000), guard, original);
+      const result = router.planTraffic(driver.read(snapshot), target, toWeightOnlyTraffic(10_000), guard, original);
 
       expect(result.ok).toBe(router.abilities.allTraffic);
     });
@@ -247,7 +252,7 @@ export const defineRouterConformanceTests = (fixture: RouterFixture): void => {
     describe('setting a weight', () => {
       test('reports no errors and weight 0 for a valid route', () => {
         expect(router.check(driver.read(world), target).filter(({ severity }) => severity === 'error')).toEqual([]);
-        expect(driver.share(world, router.original(driver.read(world), target))).toBe(0);
+        expect(driver.share(world, router.recordOriginal(driver.read(world), target))).toBe(0);
       });
 
       test("the fixture's validation catches a non-numeric weight in each written object", () => {
@@ -304,7 +309,7 @@ export const defineRouterConformanceTests = (fixture: RouterFixture): void => {
       });
 
       test('declares its written fields for as many objects as it writes', () => {
-        const declared = Object.keys(router.fields(driver.read(world), target));
+        const declared = Object.keys(router.listWrittenFields(driver.read(world), target));
 
         expect(declared).toHaveLength(written.length);
       });
@@ -548,7 +553,7 @@ export const defineRouterConformanceTests = (fixture: RouterFixture): void => {
 
         expect(driver.share(rolledBack, original)).toBe(0);
         expect(() =>
-          router.plan(driver.read(snapshot), target, toWeightOnlyTraffic(secondWeight), guard, corruptOriginal),
+          router.planTraffic(driver.read(snapshot), target, toWeightOnlyTraffic(secondWeight), guard, corruptOriginal),
         ).not.toThrow();
         expectNeverEmpty(driver.restore(rolledBack, corruptOriginal));
       });

@@ -191,8 +191,8 @@ export const defineScrapeProviderConformanceTests = (name: string, start: () => 
     subject.show(TYPICAL_COUNTS);
     const { counted, measured, now } = subject;
 
-    expect(await subject.source.history([counted('stable'), measured], now() - 900_000, now(), signal)).toMatchObject([
-      { metric: counted('stable').metric, kind: 'no-data' },
-    ]);
+    expect(
+      await subject.source.readHistory([counted('stable'), measured], now() - 900_000, now(), signal),
+    ).toMatchObject([{ metric: counted('stable').metric, kind: 'no-data' }]);
   });
 };

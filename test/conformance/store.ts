@@ -62,7 +62,7 @@ const createClusterWithToken = (
     context: null,
     environment,
     userAgent: 'canary-rollout/conformance',
-    proxyFor: () => null,
+    findProxy: () => null,
     onRequest,
   });
   if (!result.ok) throw new Error(result.problem.message);
@@ -137,7 +137,7 @@ const defineCommandTests = (context: StateStoreTestContext): void => {
 
     const received: unknown[] = [];
     const listening = (async () => {
-      for await (const command of store.commands(listener.signal)) {
+      for await (const command of store.watchCommands(listener.signal)) {
         received.push([command, withWatch ? requests : 'some']);
         await store.acknowledge(command, signal);
         listener.abort();
@@ -155,7 +155,7 @@ const defineCommandTests = (context: StateStoreTestContext): void => {
     // With a watch, receiving a command takes two API requests: the watch, and the patch that marks the command as
     // received.
     expect(received).toMatchObject([[command, withWatch ? 2 : 'some']]);
-    expect(await adminStore.pending(signal)).toEqual({ kind: 'ok', value: null });
+    expect(await adminStore.takePendingCommand(signal)).toEqual({ kind: 'ok', value: null });
   });
 
   test('keeps the later of two commands pending when the first is acknowledged', async () => {
@@ -167,7 +167,7 @@ const defineCommandTests = (context: StateStoreTestContext): void => {
     await store.submitCommand({ name: 'abort', rolloutId: null, by: null, id: null }, signal);
 
     if (first.kind === 'ok') await store.acknowledge(first.value, signal);
-    const pending = await store.pending(signal);
+    const pending = await store.takePendingCommand(signal);
 
     expect(pending).toMatchObject({ kind: 'ok', value: { name: 'abort', rolloutId: null, by: null } });
     expect(
@@ -190,7 +190,7 @@ const defineCommandTests = (context: StateStoreTestContext): void => {
     const contentType = 'application/merge-patch+json';
     await context.admin.send({ verb: 'patch', ref, contentType, body }, { dryRun: false, signal });
 
-    const pending = await store.pending(signal);
+    const pending = await store.takePendingCommand(signal);
     if (pending.kind === 'ok' && pending.value !== null) await store.acknowledge(pending.value, signal);
     const after = await context.admin.read(ref, signal);
 

@@ -69,7 +69,7 @@ describe(PAGE, () => {
     const cache = { objects: new Map([[key, route]]), lists: new Map() };
     const fields = routers
       .filter(({ kinds }) => kinds.some(({ kind }) => kind === ROUTE.kind))
-      .map((router) => router.fields(cache, target)[key]);
+      .map((router) => router.listWrittenFields(cache, target)[key]);
 
     expect(fields).toEqual([CHANGED_FIELDS]);
   });

@@ -22,7 +22,7 @@ export const createFakeTools = (respond: (program: Program, args: readonly strin
         readFile: () => null,
       }),
     readPath: () => ({ kind: 'file', content: new Uint8Array() }),
-    manifests: () => ({ kind: 'refused', why: 'does not exist' }),
+    loadManifests: () => ({ kind: 'refused', why: 'does not exist' }),
   };
 };
 

@@ -137,14 +137,14 @@ export const createFakeCluster = (options: FakeClusterOptions = {}): FakeCluster
     },
     podRequest: async () => ({ kind: 'ok', value: null }),
     can: async (reviews) => ({ kind: 'ok', value: reviews.map((review) => options.allowed?.(review) ?? true) }),
-    kinds: async () => ({ kind: 'ok', value: [] }),
+    listKinds: async () => ({ kind: 'ok', value: [] }),
     discover: async (types) => ({
       kind: 'ok',
       value: types.map((type) =>
         options.absent?.some((kind) => kind.plural === type.plural) ? [] : [type.apiVersion],
       ),
     }),
-    logs: async (pod) => ({ kind: 'ok', value: `log of ${pod.name}\n` }),
+    readLogs: async (pod) => ({ kind: 'ok', value: `log of ${pod.name}\n` }),
     credentialsExpireAt: () => null,
   };
 };

@@ -18,7 +18,7 @@ const createKilledRunCase =
   (inputs: StepInputs, killAtLine: RegExp) =>
   async (shop: Shop): Promise<void> => {
     const run = startShopRelease(shop, inputs);
-    await run.said(killAtLine);
+    await run.waitForLogLine(killAtLine);
     await run.die();
   };
 const createPausedRunCase =
@@ -70,7 +70,7 @@ const CASES: readonly (readonly [name: string, options: ShopOptions, act: (shop:
     { rps: 20, pace: { startDelayMs: 1_000 } },
     async (shop) => {
       const run = startShopRelease(shop);
-      await run.said(AWAITING_STABLE);
+      await run.waitForLogLine(AWAITING_STABLE);
       shop.cluster.movedImages.set(GOOD_IMAGE, 'pushed again');
       const { outputs } = await run.ended;
       if (outputs['status'] !== 'halted') throw new Error(`it ended as ${JSON.stringify(outputs)}`);

@@ -73,7 +73,7 @@ const registerScenarioTest = (file: string): void => {
       }
 
       // A scenario's own Services and Deployments may have `canary` in their names. Those are not leftovers.
-      const preexisting = new Set(shop.remains());
+      const preexisting = new Set(shop.listLeftovers());
       const inputs = { ...(scenario.users === undefined && { prometheus: '' }), ...scenario.with };
       const run = await runScenarioStep({ ...scenario, with: inputs }, buildPlaceholderValues(shop), shop.release);
 
@@ -82,7 +82,7 @@ const registerScenarioTest = (file: string): void => {
       expect(run.result).toMatchObject(scenario.result);
       expect(shop.traffic.report().lostBy).toEqual({});
       if (FINAL_STATUS_PATTERN.test(scenario.ends))
-        await shop.until('the collector', () => shop.remains().every((leftover) => preexisting.has(leftover)));
+        await shop.until('the collector', () => shop.listLeftovers().every((leftover) => preexisting.has(leftover)));
     }),
   );
 };

@@ -13,7 +13,7 @@ type DeploymentSite = Pick<RunInfo, 'repository' | 'cluster' | 'environment' | '
 export interface RecordOptions {
   readonly client: GitHubClient | null;
   /** Returns the cluster connection, or null if the cluster was not reached. */
-  readonly cluster: () => Cluster | null;
+  readonly getCluster: () => Cluster | null;
   /**
    * The repository, cluster and environment from this run's inputs. The values saved when a rollout started take
    * precedence.
@@ -105,9 +105,9 @@ const CLUSTER_READ_TIMEOUT_MS = 4_000;
 
 const sendDeploymentRecords = async (
   release: FinishedRelease | null,
-  { client, cluster, isEnterpriseServer, info, warn }: RecordOptions,
+  { client, getCluster, isEnterpriseServer, info, warn }: RecordOptions,
 ): Promise<void> => {
-  const connectedCluster = cluster();
+  const connectedCluster = getCluster();
   if (release?.place.isRecorded !== true || connectedCluster === null) return;
   const warnOfFailure = (reason: string): void =>
     warn(

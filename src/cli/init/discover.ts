@@ -6,6 +6,7 @@ import type { PermissionsInput } from '../../commands/permissions.ts';
 import { type ConfigResult, listConfigErrors, parseConfigToSpec } from '../../config/read.ts';
 import type { ConnectedCluster } from '../../kube/client/cluster.ts';
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
+import { stripImageTagAndDigest } from '../../kube/objects/image-name.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { computePodShare, findCoarseFirstWeightProblem } from '../../model/pod-share.ts';
 import { buildInvalidConfigRejection } from '../../model/rejection.ts';
@@ -17,7 +18,7 @@ import { promptForChoice } from './choose.ts';
 import type { InitInputValues } from './files.ts';
 import { discoverPrometheusAddresses, probeStableMetrics } from './find-metrics.ts';
 import { discoverServiceAndRoute } from './find-route.ts';
-import { selectDeploymentToRelease, selectImageRepository, stripImageTagAndDigest } from './find-workload.ts';
+import { selectDeploymentToRelease, selectImageRepository } from './find-workload.ts';
 import { replaceSecretsInText } from './secret-references.ts';
 import { buildCliPreflightInput, type StopReason } from './shared.ts';
 

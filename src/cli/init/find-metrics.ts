@@ -73,7 +73,7 @@ export const probeStableMetrics = async (input: PreflightContext): Promise<Metri
   if (target === null || chosen === null) return { hasData: false, why: 'The Deployment cannot be released as it is.' };
   const readResult = await readObjectsIntoCache(
     cluster,
-    [...chosen.router.reads(target), ...workload.reads(target, true)],
+    [...chosen.router.listReads(target), ...workload.listReads(target, true)],
     signal,
   );
   if (readResult.kind === 'failed') return { hasData: false, why: `Cannot read ${readResult.what}.` };

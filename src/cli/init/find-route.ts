@@ -28,7 +28,7 @@ const selectStableService = async (
   const request = await withInferredService(input, buildWorkloadRequest(input), cache);
   if (request.service !== null) return ok(request.service);
   const [first, ...others] = input.workload
-    .services(cache, request)
+    .listServices(cache, request)
     .map((value) => ({ value, label: value, flags: `--service ${value}` }));
   return first === undefined ? ok(null) : promptForChoice(cli, 'Service', [first, ...others]);
 };
@@ -43,11 +43,11 @@ const listRouteChoices = async (
 ): Promise<readonly PromptChoice<readonly string[]>[]> => {
   const { cluster, namespace, paths, signal } = input;
   const routesByKind = await Promise.all(
-    paths.map(async ({ type, word, router, splits }) => {
+    paths.map(async ({ type, word, router, canSplit }) => {
       if (word === null) return [];
       const listResult = await cluster.list(createListRef(type, namespace), signal);
       if (listResult.kind !== 'ok') return [];
-      const routes = listResult.value.filter((route) => splits(route, { namespace, name }));
+      const routes = listResult.value.filter((route) => canSplit(route, { namespace, name }));
       return routes.map(({ metadata }) => ({ router, route: `${word}/${metadata.name}` }));
     }),
   );
@@ -76,7 +76,7 @@ export const discoverServiceAndRoute = async (
   const request = { ...buildWorkloadRequest(input), service: service.value };
   const serviceInfo = {
     service: service.value,
-    isServiceNeeded: workload.services(readResult.cache, request).length > 1,
+    isServiceNeeded: workload.listServices(readResult.cache, request).length > 1,
   };
   const routeResult = await chooseRouteForWorkload(input, service.value, request, readResult.cache);
   if (routeResult.ok) {

@@ -1,5 +1,7 @@
 // Finds the Deployment to release, and the image repository of its container.
+
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
+import { stripImageTagAndDigest } from '../../kube/objects/image-name.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../kube/objects/managed.ts';
 import { createListRef, DEPLOYMENT, type KubeObject } from '../../kube/objects/objects.ts';
 import { buildRejectionFromFindings } from '../../model/rejection.ts';
@@ -63,9 +65,6 @@ export const selectDeploymentToRelease = async (
     `There is no Deployment ${name === undefined ? '' : `${name} `}in namespace ${namespace}${namesHint}. Check --namespace and --context, or deploy the app once with kubectl`,
   );
 };
-
-/** The image name is not normalised, so that Docker Hub's short names stay short. */
-export const stripImageTagAndDigest = (image: string): string => image.replace(/@.*/, '').replace(/:[^:/]*$/, '');
 
 /**
  * Uses the container in kubectl's `default-container` annotation, or the container with the Deployment's name.

@@ -26,7 +26,7 @@ const printKubeconfig = async (cli: CliContext): Promise<number> => {
       cli,
       `Expected a token on standard input. Pipe it from: ${formatGetTokenCommand('kubectl -n NAMESPACE')}`,
     );
-  const loadResult = loadKubeconfig({ kubeconfig, context, environment, proxyFor: () => null });
+  const loadResult = loadKubeconfig({ kubeconfig, context, environment, findProxy: () => null });
   if (!loadResult.ok) return reportStopReason(cli, buildKubeconfigRejection(loadResult.problem));
   const { server, config } = loadResult.value;
   const { caData, caFile, skipTLSVerify, tlsServerName } = config.getCurrentCluster() ?? {};

@@ -69,9 +69,9 @@ const createOfflineCluster = ({ route, namespace, application }: Spec): Result<C
       proxy: denyRequest,
       podProxy: denyRequest,
       can: denyRequest,
-      logs: denyRequest,
+      readLogs: denyRequest,
     },
-    ...{ podRequest: denyRequest, kinds: denyRequest, chosenBy: '', context: null, warnings: [] },
+    ...{ podRequest: denyRequest, listKinds: denyRequest, chosenBy: '', context: null, warnings: [] },
     exportKubeconfig: () => {
       throw new Error('Only Helm needs a kubeconfig, and --offline rejects it');
     },

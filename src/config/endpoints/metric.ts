@@ -30,12 +30,12 @@ export const copyExternalKeyToQuery = (tree: MapTree): MapTree => {
 };
 
 const readTemplatedField = (
-  { scalar, report }: MetricFields,
+  { readScalar, report }: MetricFields,
   key: string,
   allowedPlaceholders: readonly string[],
   findProblem: (text: string) => string | null,
 ): string => {
-  const node = scalar(key);
+  const node = readScalar(key);
   if (node === null) return '';
   const text = node.text.trim();
   const errors: string[] = [];

@@ -38,6 +38,9 @@ const defineNotifierInput = <const Name extends string, const Need extends strin
   commonMistakes,
 });
 
+export const DEFAULT_SLACK_API_URL = 'https://slack.com/api';
+export const DEFAULT_PAGERDUTY_URL = 'https://events.pagerduty.com';
+
 /** The inputs for notification targets outside GitHub, such as Slack, Teams and PagerDuty. */
 export const NOTIFIER_INPUTS = [
   defineNotifierInput({
@@ -83,7 +86,7 @@ export const NOTIFIER_INPUTS = [
   defineNotifierInput({
     name: 'slack-url',
     form: 'address',
-    defaultValue: 'https://slack.com/api',
+    defaultValue: DEFAULT_SLACK_API_URL,
     needs: ['slack-token'],
     example: 'https://slack-gov.com/api',
     description: 'The Slack API URL, for GovSlack or a relay.',
@@ -126,7 +129,7 @@ export const NOTIFIER_INPUTS = [
   defineNotifierInput({
     name: 'pagerduty-url',
     form: 'address',
-    defaultValue: 'https://events.pagerduty.com',
+    defaultValue: DEFAULT_PAGERDUTY_URL,
     needs: ['pagerduty-key'],
     example: 'https://events.eu.pagerduty.com',
     description: 'The PagerDuty Events API URL.',

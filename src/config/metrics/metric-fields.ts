@@ -12,8 +12,8 @@ export interface MetricFields {
   /**
    * Returns a key's scalar value. Returns null if the key is unset or has a type error, which is reported separately.
    */
-  readonly scalar: (key: string) => ScalarTree | null;
-  readonly number: (key: string) => number | null;
+  readonly readScalar: (key: string) => ScalarTree | null;
+  readonly readNumber: (key: string) => number | null;
   /** Returns the position at which to report an error about a key. */
   readonly locateKey: (key: string) => SourcePosition;
   readonly report: ReportError;
@@ -36,8 +36,8 @@ export const createMetricFields = (
   };
   return {
     tree,
-    scalar,
-    number: (key) => {
+    readScalar: scalar,
+    readNumber: (key) => {
       const value = scalar(key)?.value;
       return typeof value === 'number' ? value : null;
     },

@@ -139,15 +139,15 @@ const readMetric = (tree: MapTree, context: MetricListContext, reporter: ConfigR
 type CommonMetricFields = Pick<ConfiguredMetric, 'name' | 'onNoData' | 'dryRun' | 'replicaLabels'>;
 
 const readCommonMetricFields = (
-  { tree, scalar, report }: MetricFields,
+  { tree, readScalar, report }: MetricFields,
   { hasTypeError }: ConfigReporter,
 ): Omit<CommonMetricFields, 'name'> => {
   const labels = findMapEntry(tree, 'replica-labels')?.value;
-  const noData = scalar('on-no-data')?.text;
+  const noData = readScalar('on-no-data')?.text;
   const hasValidLabels = labels !== undefined && !hasTypeError(labels.place.path);
   return {
     onNoData: noData === 'fail' || noData === 'ignore' ? noData : 'wait',
-    dryRun: scalar('dry-run')?.value === true,
+    dryRun: readScalar('dry-run')?.value === true,
     replicaLabels: hasValidLabels ? readReplicaLabels(labels, report) : DEFAULT_REPLICA_LABELS,
   };
 };
@@ -174,7 +174,7 @@ const buildMetricSpec = (
       const histogram = readQueryField('histogram', 'histogram');
       reportMissingLatencyBound(fields);
       reportAmbiguousUnit(fields, ['bound']);
-      const bound = fields.number('bound');
+      const bound = fields.readNumber('bound');
       return { kind, ...common, histogram, bound, unit: readMetricUnit(fields), ...readErrorRateLimits(fields) };
     }
     case 'measured':
@@ -187,13 +187,13 @@ const buildMetricSpec = (
         ...buildThresholdConversions(fields),
       };
     case 'preset': {
-      const preset = resolvePresetAlias(fields.scalar('preset')?.text ?? '');
-      const disabledSignals = SIGNALS.filter((signal) => fields.scalar(signal)?.value === false);
+      const preset = resolvePresetAlias(fields.readScalar('preset')?.text ?? '');
+      const disabledSignals = SIGNALS.filter((signal) => fields.readScalar(signal)?.value === false);
       return {
         kind,
         ...common,
         preset,
-        bound: fields.number('bound'),
+        bound: fields.readNumber('bound'),
         ...readBoundUnit(fields.tree),
         ...(disabledSignals.length > 0 && { off: disabledSignals }),
         ...readErrorRateLimits(fields),
@@ -203,10 +203,13 @@ const buildMetricSpec = (
 };
 
 /** Reads a metric's unique name. A preset defaults to the preset's name, and every other metric must set `name`. */
-const readMetricName = ({ tree, scalar, report }: MetricFields, names: Map<string, SourcePosition>): string | null => {
-  const nameNode = scalar('name');
+const readMetricName = (
+  { tree, readScalar, report }: MetricFields,
+  names: Map<string, SourcePosition>,
+): string | null => {
+  const nameNode = readScalar('name');
   if (nameNode === null && findMapEntry(tree, 'name') !== null) return null;
-  const source = nameNode ?? scalar('preset');
+  const source = nameNode ?? readScalar('preset');
   if (source === null) {
     if (findMapEntry(tree, 'preset') === null)
       report({ ...tree.place, path: appendKeyPath(tree.place.path, 'name') }, '`name` is missing');
@@ -229,8 +232,8 @@ const readMetricName = ({ tree, scalar, report }: MetricFields, names: Map<strin
   return null;
 };
 
-const reportUnknownPreset = ({ scalar, report }: MetricFields, presets: readonly string[]): void => {
-  const presetNode = scalar('preset');
+const reportUnknownPreset = ({ readScalar, report }: MetricFields, presets: readonly string[]): void => {
+  const presetNode = readScalar('preset');
   const name = presetNode?.text.trim() ?? '';
   const validPresets = [AUTO_PRESET, ...presets, PODS_METRIC_NAME];
   if (presetNode === null || validPresets.includes(resolvePresetAlias(name))) return;
@@ -239,15 +242,15 @@ const reportUnknownPreset = ({ scalar, report }: MetricFields, presets: readonly
   report(presetNode.place, `${error}${hint}${hint.endsWith('?') ? '' : '. Use `auto` to detect the preset'}`);
 };
 
-const readMetricUnit = ({ scalar, report }: MetricFields): string | null => {
-  const unit = scalar('unit');
+const readMetricUnit = ({ readScalar, report }: MetricFields): string | null => {
+  const unit = readScalar('unit');
   if (unit !== null && (unit.text.length > MAX_UNIT_LENGTH || /\p{Cc}/u.test(unit.text)))
     report(unit.place, `The unit must be one line of at most ${MAX_UNIT_LENGTH} characters`);
   return unit === null || unit.text.trim() === '' ? null : unit.text.trim();
 };
 
-const readPromqlField = ({ scalar, report }: MetricFields, key: string, use: PromqlUse): string => {
-  const queryNode = scalar(key);
+const readPromqlField = ({ readScalar, report }: MetricFields, key: string, use: PromqlUse): string => {
+  const queryNode = readScalar(key);
   if (queryNode === null) return '';
   const query = normalisePromql(queryNode.text, use);
   for (const { offset, message } of findPromqlProblems(query, use)) {

@@ -121,10 +121,10 @@ const PROMQL_USE_BY_KEY: Readonly<Record<string, PromqlUse>> = {
 };
 
 /** Returns a warning for each query of a metric that had to be rewritten to be valid. */
-export const listQueryRewriteWarnings = ({ scalar }: MetricFields): readonly string[] => {
+export const listQueryRewriteWarnings = ({ readScalar }: MetricFields): readonly string[] => {
   const warnings: string[] = [];
   for (const [key, use] of Object.entries(PROMQL_USE_BY_KEY)) {
-    const originalQuery = scalar(key)?.text.trim() ?? '';
+    const originalQuery = readScalar(key)?.text.trim() ?? '';
     const rewrittenQuery = normalisePromql(originalQuery, use).trim();
     if (rewrittenQuery === originalQuery) continue;
     const line = rewrittenQuery.replace(/[\s\p{Cc}\p{Cf}]+/gu, ' ');

@@ -31,12 +31,12 @@ type QueryThresholds = Pick<
 
 /** Reads a query's thresholds. Invalid values are reported and replaced by defaults. */
 export const readQueryThresholds = (fields: MetricFields): QueryThresholds => {
-  const { tree, number, report } = fields;
-  const [min, max] = [number('min'), number('max')];
+  const { tree, readNumber, report } = fields;
+  const [min, max] = [readNumber('min'), readNumber('max')];
   if (!THRESHOLD_KEYS.some((key) => findMapEntry(tree, key) !== null))
     report(
       tree.place,
-      `A \`query\` metric needs a threshold. Set at least one of ${formatBacktickList(THRESHOLD_KEYS)}${suggestThresholdFromComparison(fields.scalar('query')?.text ?? '')}`,
+      `A \`query\` metric needs a threshold. Set at least one of ${formatBacktickList(THRESHOLD_KEYS)}${suggestThresholdFromComparison(fields.readScalar('query')?.text ?? '')}`,
     );
   reportAmbiguousUnit(fields, ['min', 'max']);
   if (min !== null && max !== null && min > max)
@@ -51,8 +51,8 @@ export const readQueryThresholds = (fields: MetricFields): QueryThresholds => {
     max,
     maxIncrease: readMaxIncrease(fields),
     ...readMaxDecrease(fields),
-    failureLimit: number('failure-limit') ?? 0,
-    failedChecks: number('failed-checks'),
+    failureLimit: readNumber('failure-limit') ?? 0,
+    failedChecks: readNumber('failed-checks'),
     everyMs: readMeasurementInterval(fields),
   };
 };
@@ -71,8 +71,8 @@ const suggestThresholdFromComparison = (query: string): string => {
   return `. Remove the comparison from the query. Set \`${alertKey}: ${limit}\` if it describes a failure, as in an alert, or \`${conditionKey}: ${limit}\` if it describes success`;
 };
 
-const readMeasurementInterval = ({ scalar, report }: MetricFields): number => {
-  const tree = scalar('every');
+const readMeasurementInterval = ({ readScalar, report }: MetricFields): number => {
+  const tree = readScalar('every');
   if (tree === null) return DEFAULT_EVERY_MS;
   const every = parseDuration(tree.text, MIN_EVERY_MS);
   if (every.ok) return every.value;
@@ -81,8 +81,8 @@ const readMeasurementInterval = ({ scalar, report }: MetricFields): number => {
 };
 
 /** Reads `max-increase` as a ratio, so `20%` becomes 0.2. */
-const readMaxIncrease = ({ scalar, report }: MetricFields): number | null => {
-  const tree = scalar('max-increase');
+const readMaxIncrease = ({ readScalar, report }: MetricFields): number | null => {
+  const tree = readScalar('max-increase');
   if (tree === null) return null;
   const increase = parsePercentage(tree.text.trim());
   if (increase === null) report(tree.place, describeInvalidIncrease(tree.text.trim()));
@@ -90,8 +90,8 @@ const readMaxIncrease = ({ scalar, report }: MetricFields): number | null => {
 };
 
 /** `max-decrease` must be below 100%, because a larger decrease could never fail. */
-const readMaxDecrease = ({ scalar, report }: MetricFields): Pick<MeasuredSpec, 'maxDecrease'> => {
-  const tree = scalar('max-decrease');
+const readMaxDecrease = ({ readScalar, report }: MetricFields): Pick<MeasuredSpec, 'maxDecrease'> => {
+  const tree = readScalar('max-decrease');
   if (tree === null) return {};
   const maxDecrease = parsePercentage(tree.text.trim());
   if (maxDecrease !== null && maxDecrease < 1) return { maxDecrease };
@@ -139,8 +139,8 @@ const reportFloorAboveCeiling = (
 };
 
 /** Reads a ratio above 0 and below 1, written as a number or a percentage. */
-const readRatioField = ({ scalar, report }: MetricFields, key: string): number | null => {
-  const tree = scalar(key);
+const readRatioField = ({ readScalar, report }: MetricFields, key: string): number | null => {
+  const tree = readScalar(key);
   if (tree === null) return null;
   const text = tree.text.trim();
   const isText = typeof tree.value === 'string';
@@ -156,9 +156,9 @@ const readRatioField = ({ scalar, report }: MetricFields, key: string): number |
   return null;
 };
 
-const readSlo = ({ scalar, number, locateKey, report }: MetricFields): ErrorRateLimits['slo'] => {
-  const tree = scalar('slo');
-  const burnRate = number('burn-rate') ?? DEFAULT_BURN_RATE;
+const readSlo = ({ readScalar, readNumber, locateKey, report }: MetricFields): ErrorRateLimits['slo'] => {
+  const tree = readScalar('slo');
+  const burnRate = readNumber('burn-rate') ?? DEFAULT_BURN_RATE;
   if (tree === null) return null;
   const objective = parsePercentage(tree.text.trim());
   if (objective === null || !isRatio(objective)) {

@@ -56,7 +56,7 @@ const findVendorQueryProblems = (kind: ProviderKind, query: ProviderQuery): read
       : `Unknown placeholder ${quoteUserValue(name)}${suggestClosestName(name, validPlaceholders)}`;
     if (message !== null) problems.push([from, message]);
   }
-  const vendorProblem = kind.problemOf?.({ ...query, text: text.trim() }) ?? null;
+  const vendorProblem = kind.findQueryError?.({ ...query, text: text.trim() }) ?? null;
   if (vendorProblem !== null) problems.push([0, vendorProblem]);
   if (ignoresVersion)
     problems.push([
@@ -76,8 +76,12 @@ const toProviderQuery = (key: string, text: string): ProviderQuery => ({
 });
 
 /** Validates a query in the language of the `store` provider, and returns it without rewriting it. */
-export const readVendorQuery = ({ scalar, report, tree }: MetricFields, key: string, kind: ProviderKind): string => {
-  const node = scalar(key);
+export const readVendorQuery = (
+  { readScalar, report, tree }: MetricFields,
+  key: string,
+  kind: ProviderKind,
+): string => {
+  const node = readScalar(key);
   if (node === null) return '';
   for (const [offset, message] of findVendorQueryProblems(kind, toProviderQuery(key, node.text)))
     report(node.at(offset), message);
@@ -114,7 +118,7 @@ export const listVendorQueryWarnings = (
         const message = findPlaceholderWarning(kind.language, query.text, placeholder);
         if (message !== null) ruleByMessage.set(message, 'vendor-query-placeholder');
       }
-      const vendorWarning = kind.warningOf?.(query, allQueries) ?? null;
+      const vendorWarning = kind.findQueryWarning?.(query, allQueries) ?? null;
       if (vendorWarning !== null) ruleByMessage.set(vendorWarning, 'vendor-query-suspect');
     }
     for (const [message, rule] of ruleByMessage)

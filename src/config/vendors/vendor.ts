@@ -50,7 +50,8 @@ const readVendorAddress = (
 ): ParsedProviderAddress | null => {
   const tree = getScalarInput(reader, 'store-url');
   if (tree !== null) return readProviderAddress(tree, reader.report, kind.title);
-  if (kind.url !== undefined) return { address: { kind: 'url', url: kind.url(settings) }, authorization: null };
+  if (kind.buildDefaultUrl !== undefined)
+    return { address: { kind: 'url', url: kind.buildDefaultUrl(settings) }, authorization: null };
   const serviceHint = kind.inCluster ? ' or `service://NAMESPACE/NAME:PORT`' : '';
   reportInputError(
     reader,

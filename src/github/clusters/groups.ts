@@ -37,7 +37,7 @@ export interface ReleaseGroup {
    * Returns the hidden marker that identifies the shared comment. It includes the commit, because two commits of one
    * pull request may be released at the same time.
    */
-  marker(sha: string): string;
+  buildMarker(sha: string): string;
   /**
    * Renders the combined report from the commit statuses. A cluster or service with a status gets a row even if it is
    * not listed, so that an incomplete list cannot hide a rollback.
@@ -74,7 +74,7 @@ const createClustersGroup = (member: ReleaseGroupMember, waves: NonNullable<RunI
   kind: 'clusters',
   context: buildCommitStatusName({ ...member, cluster: ALL_CLUSTERS }),
   parallel: waves.find((wave) => wave.includes(member.cluster))?.length ?? 1,
-  marker: (sha) =>
+  buildMarker: (sha) =>
     `<!-- canary-rollout-clusters:${escapeCommentMarkerText(`${member.namespace}/${member.deployment}/${sha}`)} -->`,
   render: (commit, statuses) => {
     const buildClusterRow = (cluster: string, wave: number | null): ReleaseStatusRow =>
@@ -117,7 +117,7 @@ const createServicesGroup = ({ cluster, ...member }: ReleaseGroupMember, service
     kind: 'services',
     context,
     parallel: listedMembers.length,
-    marker: (sha) =>
+    buildMarker: (sha) =>
       `<!-- canary-rollout-services:${escapeCommentMarkerText(`${namespaces.join('/')}/${cluster}/${sha}`)} -->`,
     render: (commit, statuses) => {
       const reportingMembers = statuses

@@ -43,11 +43,11 @@ import {
 
 interface ThrottledWriter<Value> {
   /** Writes the value immediately, and discards any pending value. */
-  now(value: Value): void;
+  writeNow(value: Value): void;
   /** Writes the value after the pause, unless a newer value has replaced it by then. */
-  soon(value: Value): void;
+  writeSoon(value: Value): void;
   /** Resolves when no write is in progress. */
-  idle(): Promise<void>;
+  waitUntilIdle(): Promise<void>;
 }
 
 const createThrottledWriter = <Value>(write: (value: Value) => Promise<void>, pauseMs: Ms): ThrottledWriter<Value> => {
@@ -62,19 +62,19 @@ const createThrottledWriter = <Value>(write: (value: Value) => Promise<void>, pa
     currentWrite.catch(() => undefined);
   };
   return {
-    now: writeNow,
-    soon: (value) => {
+    writeNow,
+    writeSoon: (value) => {
       pendingWrite ??= {
         value,
         timer: setTimeout(() => pendingWrite !== null && writeNow(pendingWrite.value), pauseMs).unref(),
       };
       pendingWrite.value = value;
     },
-    idle: () => currentWrite,
+    waitUntilIdle: () => currentWrite,
   };
 };
 
-export interface CombinedReporterOptions extends Omit<WriterOptions, 'commented'>, ReleaseGroupLists {
+export interface CombinedReporterOptions extends Omit<WriterOptions, 'onCommented'>, ReleaseGroupLists {
   readonly context: RunContext;
   readonly target: ReportTarget;
   /** The reporter for this cluster's own comment, which is the fallback if the shared report cannot be written. */
@@ -146,14 +146,14 @@ export const createCombinedReporter = (options: CombinedReporterOptions): Combin
     const turns =
       previousRow?.writer ??
       createThrottledWriter(
-        createRowWriter({ ...options, commented: onCommentWritten }, place, group),
+        createRowWriter({ ...options, onCommented: onCommentWritten }, place, group),
         UPDATE_INTERVAL_PER_JOB_MS * group.parallel,
       );
     rows.set(key, { writer: turns, standing });
     const line = formatCommitStatusDescription(subject, options.now(), cluster);
     const statusUpdate = { context, standing, line, runUrl: place.runUrl, isOnlyIfNew: isLockHeld(subject) };
     const isLast = subject.kind !== 'running';
-    turns[isLast || standing !== previousRow?.standing ? 'now' : 'soon']({
+    turns[isLast || standing !== previousRow?.standing ? 'writeNow' : 'writeSoon']({
       statusUpdate,
       isLast,
       writeOwnComment,
@@ -167,7 +167,7 @@ export const createCombinedReporter = (options: CombinedReporterOptions): Combin
       if (options.isNews(outcome)) updateRow(outcome, async () => options.own?.conclude(outcome, ...rest));
       // Waits for all rows, including those of other rollouts that this run ended in a sweep or replaced with this
       // release.
-      await Promise.all([...rows.values()].map(({ writer }) => writer.idle()));
+      await Promise.all([...rows.values()].map(({ writer }) => writer.waitUntilIdle()));
     },
     url: () => url,
     unlessShared: (reporter) =>
@@ -223,7 +223,7 @@ interface WriterOptions {
   readonly client: GitHubClient;
   readonly comment: 'auto' | 'true' | 'false';
   readonly warn: (text: string) => void;
-  readonly commented: (url: string | null) => void;
+  readonly onCommented: (url: string | null) => void;
 }
 
 interface RowUpdate {
@@ -237,7 +237,7 @@ interface RowUpdate {
 type WriteGroupComment = (context: RunContext, text: string, isLast: boolean) => Promise<void>;
 
 const createGroupCommentWriter = (
-  { client, comment, warn, commented }: WriterOptions,
+  { client, comment, warn, onCommented }: WriterOptions,
   group: ReleaseGroup,
 ): WriteGroupComment => {
   const errors = createGitHubErrorTracker('comment on the pull request', 'pull-requests: write', warn);
@@ -250,10 +250,10 @@ const createGroupCommentWriter = (
       if (!place.ok) return errors.recordProblem(place.problem);
       isCommentSkipped = place.value === null;
       if (place.value === null) return comment === 'true' ? errors.warnOnce(NO_PULL_REQUEST_WARNING) : undefined;
-      write = createSharedCommentWriter(client, place.value, group.marker(context.sha ?? ''));
+      write = createSharedCommentWriter(client, place.value, group.buildMarker(context.sha ?? ''));
     }
     const writeResult = await write(text, isLast);
-    return writeResult.ok ? commented(writeResult.value?.url ?? null) : errors.recordProblem(writeResult.problem);
+    return writeResult.ok ? onCommented(writeResult.value?.url ?? null) : errors.recordProblem(writeResult.problem);
   };
 };
 
@@ -278,9 +278,12 @@ const createRowWriter = (
     const { repository, sha } = context;
     if (repository === null || sha === null) return;
     const commit = { owner: repository.owner, repo: repository.name, sha };
-    const comment: GroupReportTarget['comment'] = (text) =>
+    const comment: GroupReportTarget['writeComment'] = (text) =>
       write(context, withDocsLinks(text, context.actionUrl), isLast);
-    const publishResult = await publishRowAndCombinedReport({ client, commit, group, comment }, statusUpdate);
+    const publishResult = await publishRowAndCombinedReport(
+      { client, commit, group, writeComment: comment },
+      statusUpdate,
+    );
     lastWrittenLine = publishResult.ok && publishResult.value ? statusUpdate.line : '';
     if (publishResult.ok) return isLast && !publishResult.value ? errors.warnOnce(STALE_REPORT_WARNING) : undefined;
     errors.recordProblem(publishResult.problem);
@@ -303,7 +306,7 @@ interface GroupReportTarget {
   readonly commit: CommitRef;
   readonly group: ReleaseGroup;
   /** Writes the shared comment. It handles its own errors, because the commit statuses do not depend on the comment. */
-  readonly comment: (text: string) => Promise<void>;
+  readonly writeComment: (text: string) => Promise<void>;
 }
 
 type GitHubResult<Value> = Promise<Result<Value, GitHubProblem>>;
@@ -372,7 +375,7 @@ const publishRowAndCombinedReport = async (
     const hasStatusChanged = !isStatusUpToDate(findLatestCommitStatus(statuses, group.context), combinedStatus);
     const [postResult] = await Promise.all([
       hasStatusChanged ? postCommitStatus(target, combinedStatus) : null,
-      target.comment(text),
+      target.writeComment(text),
     ]);
     if (postResult?.ok === false) return postResult;
     if (postResult !== null) writtenStatuses.push(postResult.value);

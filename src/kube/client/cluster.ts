@@ -68,7 +68,7 @@ export const createClusterClient = (options: ClusterOptions): Result<ConnectedCl
     warnings: sender.session().loaded.warnings,
     exportKubeconfig: () => {
       const reloadResult = loadKubeconfig(options);
-      return (reloadResult.ok ? reloadResult.value : sender.session().loaded).exported();
+      return (reloadResult.ok ? reloadResult.value : sender.session().loaded).exportContext();
     },
     read: async (ref, signal) => {
       const call = buildGetCall(buildObjectPath(ref), buildAcceptHeader(ref));
@@ -98,13 +98,13 @@ export const createClusterClient = (options: ClusterOptions): Result<ConnectedCl
     podRequest: createPodRequester(sender, options),
     can: (questions, signal) => runAccessReviews(requestJson, questions, signal),
     discover: (types, signal) => discoverServedVersions(requestJson, types, signal),
-    kinds: async (apiVersions, signal) => {
+    listKinds: async (apiVersions, signal) => {
       const kindsResult = await collectCallResults(
         apiVersions.map((version) => fetchServedKinds(requestJson, version, signal)),
       );
       return kindsResult.kind === 'ok' ? { kind: 'ok', value: kindsResult.value.flat() } : kindsResult;
     },
-    logs: (pod, container, lines, previous, signal, seconds) => {
+    readLogs: (pod, container, lines, previous, signal, seconds) => {
       const sinceOptions = seconds === undefined ? {} : { sinceSeconds: seconds, limitBytes: MAX_POD_RESPONSE_BYTES };
       const query = {
         container,

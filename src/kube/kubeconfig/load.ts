@@ -17,7 +17,7 @@ import { buildImpersonationHeaders, findRenewableCredential, type RenewableCrede
 
 export interface KubeconfigOptions extends KubeconfigSources {
   /** Returns the proxy for the API server's URL, or null for none. A `proxy-url` in the kubeconfig takes precedence. */
-  readonly proxyFor: (url: URL) => string | null;
+  readonly findProxy: (url: URL) => string | null;
   /**
    * The values of kubectl's `--as`, `--as-group` and `--as-uid` flags, keyed by the kubeconfig user fields that they
    * override.
@@ -42,7 +42,7 @@ export interface LoadedKubeconfig {
   /** The credentials that must be redacted from all output. */
   readonly secrets: readonly string[];
   /** Returns a kubeconfig with only this context and its credentials, for use by another program. */
-  readonly exported: () => string;
+  readonly exportContext: () => string;
 }
 
 const MULTIPLE_DOCUMENTS_ADVICE =
@@ -108,7 +108,7 @@ const buildLoadedKubeconfig = (
   const { cluster, user } = context;
   const server = context.server.href.replace(/\/+$/, '');
   const renewable = findRenewableCredential(user, cluster, server);
-  const proxy = asKubeconfigString(cluster['proxy-url']) || options.proxyFor(context.server);
+  const proxy = asKubeconfigString(cluster['proxy-url']) || options.findProxy(context.server);
   const config = new KubeConfig();
   const document = {
     clusters: [{ name: 'cluster', cluster: buildClientClusterEntry(cluster, server, proxy) }],
@@ -127,7 +127,7 @@ const buildLoadedKubeconfig = (
     authHint: renewable === null && hasOnlyPassword(user) ? BASIC_AUTH_HINT : null,
     warnings: context.warnings,
     secrets: listKubeconfigCredentials({ cluster, user, proxy }),
-    exported: () => formatSingleContextKubeconfig({ ...cluster, server }, user, context.namespace),
+    exportContext: () => formatSingleContextKubeconfig({ ...cluster, server }, user, context.namespace),
   };
 };
 

@@ -37,3 +37,6 @@ export const getImageRepository = (image: string): string => normalizeImageName(
  */
 export const isSameImage = (a: string | undefined, b: string | undefined): boolean =>
   a === b || (a !== undefined && b !== undefined && normalizeImageName(a) === normalizeImageName(b));
+
+/** The remaining name is not normalised, so that Docker Hub's short names stay short. */
+export const stripImageTagAndDigest = (image: string): string => image.replace(/@.*/, '').replace(/:[^:/]*$/, '');

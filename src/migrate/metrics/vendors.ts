@@ -38,9 +38,9 @@ export interface SourceProvider {
 }
 
 interface VendorConverter {
-  readonly inputs: (provider: SourceProvider) => StepInputValues;
+  readonly convertInputs: (provider: SourceProvider) => StepInputValues;
   /** Converts the query and removes its time range, which the action adds itself. */
-  readonly query: (sourceQuery: string) => string;
+  readonly convertQuery: (sourceQuery: string) => string;
   readonly note?: string;
 }
 
@@ -51,37 +51,37 @@ const getProviderUrlOrSecret = ({ address }: SourceProvider): string =>
 /** The action accepts these providers' queries in the same language that Flagger and Argo Rollouts use. */
 const VENDOR_CONVERTERS: Readonly<Record<string, VendorConverter>> = {
   datadog: {
-    inputs: ({ address }) => ({
+    convertInputs: ({ address }) => ({
       'store-settings': `site: ${/^https:\/\/ap[pi]\.([\w.-]+)/.exec(address)?.[1] ?? 'datadoghq.com'}`,
       'store-headers': `DD-API-KEY: ${formatSecretExpression('DD_API_KEY')}\nDD-APPLICATION-KEY: ${formatSecretExpression('DD_APPLICATION_KEY')}`,
     }),
-    query: (sourceQuery) =>
+    convertQuery: (sourceQuery) =>
       sourceQuery
         .replace(/([{(,]) | (?=[})])/g, '$1')
         .replace(new RegExp(`[\\w.-]+:[\\w*-]*${CANARY_HASH_PLACEHOLDER}[*-]*`, 'g'), 'kube_deployment:{{deployment}}'),
     note: ' Check the `site`.',
   },
   newrelic: {
-    inputs: () => ({
+    convertInputs: () => ({
       'store-settings': `account: ${formatSecretExpression('NEW_RELIC_ACCOUNT')}`,
       'store-headers': `Api-Key: ${formatSecretExpression('NEW_RELIC_USER_KEY')}`,
     }),
-    query: (sourceQuery) => sourceQuery.replace(/ since \d+ \w+ ago/i, ''),
+    convertQuery: (sourceQuery) => sourceQuery.replace(/ since \d+ \w+ ago/i, ''),
     note: ' EU accounts need `region: eu`.',
   },
   dynatrace: {
-    inputs: (provider) => ({
+    convertInputs: (provider) => ({
       'store-url': getProviderUrlOrSecret(provider),
       'store-headers': `Authorization: Api-Token ${formatSecretExpression('DYNATRACE_TOKEN')}`,
     }),
-    query: (sourceQuery) => sourceQuery,
+    convertQuery: (sourceQuery) => sourceQuery,
   },
   graphite: {
-    inputs: (provider) =>
+    convertInputs: (provider) =>
       provider.hasCredentials
         ? { 'store-url': formatSecretExpression('STORE_URL'), 'store-headers': formatSecretExpression('STORE_HEADERS') }
         : { 'store-url': getProviderUrlOrSecret(provider) },
-    query: (sourceQuery) =>
+    convertQuery: (sourceQuery) =>
       sourceQuery
         .replaceAll(' ', '')
         .replace(/^target=|&(?:from|until)=[^&]*/g, '')
@@ -139,7 +139,7 @@ export const convertVendorMetric = (
   const vendor = getOwnProperty(VENDOR_CONVERTERS, store);
   if (vendor === undefined) return problem(explainUnsupportedProvider(store) ?? '');
   const query = insertVersionPlaceholders(
-    vendor.query(metric.query.replace(/\s+/g, ' ')),
+    vendor.convertQuery(metric.query.replace(/\s+/g, ' ')),
     store,
     conversionContext.names,
   );
@@ -154,7 +154,7 @@ export const convertVendorMetric = (
     return problem(`${NO_VERSION_LABEL_REASON}. Rewrite it for \`store: ${store}\`, and select by \`{{deployment}}\``);
   const { every: _, ...timingConfig } = metric.timingConfig;
   const metrics = [{ name: metric.name, query, ...metric.limits, ...timingConfig, ...buildDryRunConfig(metric) }];
-  const inputs = { store, ...vendor.inputs(provider) };
+  const inputs = { store, ...vendor.convertInputs(provider) };
   const secrets =
     Object.values(inputs)
       .join()

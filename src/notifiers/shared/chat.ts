@@ -83,13 +83,13 @@ export const createChatNotifier =
       // failure of one must not prevent the other.
       const requests = [
         editMessageIfChanged(chat, messageId, notification, outbox),
-        latestEvent.calls ? outbox.once(latestEvent.key, sendReply) : null,
+        latestEvent.calls ? outbox.sendOnce(latestEvent.key, sendReply) : null,
       ];
       await Promise.allSettled(requests);
       await Promise.all(requests);
       if (outbox.memos.get(MESSAGE_MEMO_KEY) === memo) return;
     }
-    await outbox.once(latestEvent.key, async () => {
+    await outbox.sendOnce(latestEvent.key, async () => {
       const postedId = await chat.post({ ...notification, calls: latestEvent.calls }, outbox);
       outbox.memos.set(MESSAGE_MEMO_KEY, postedId === null ? '' : signMessageId(chat, notification, postedId));
       outbox.memos.set('started', '');

@@ -27,7 +27,7 @@ export interface DeliveryContext {
   readonly receivers: readonly { readonly receiver: NotificationTarget; readonly notify: Notify }[];
   readonly http: Http<string | Buffer>;
   readonly clock: Clock;
-  readonly complain: (receiver: NotificationTarget, reason: string) => void;
+  readonly reportFailure: (receiver: NotificationTarget, reason: string) => void;
 }
 
 /** The maximum time that the final notifications of all targets may add to a job. */
@@ -42,13 +42,13 @@ const createDeliveryChannels = (
     const prefix = `${receiver.name}/`;
     const savedEntries = Object.entries(savedState).filter(([key]) => key.startsWith(prefix));
     const memos = new Map(savedEntries.map(([key, value]) => [key.slice(prefix.length), value]));
-    const warnUndelivered = (reason: string): void => context.complain(receiver, reason);
-    const outbox = createNotificationOutbox(receiver, memos, { http, signal, complain: warnUndelivered });
+    const warnUndelivered = (reason: string): void => context.reportFailure(receiver, reason);
+    const outbox = createNotificationOutbox(receiver, memos, { http, signal, reportFailure: warnUndelivered });
     return {
       prefix,
       notify,
       outbox,
-      complain: warnUndelivered,
+      reportFailure: warnUndelivered,
       queue: createDeliveryQueue(clock, signal, warnUndelivered),
     };
   });
@@ -84,14 +84,14 @@ export const createNotificationDispatcher = (
     },
     waitForDelivery: async (giveUpSignal) => {
       const idleController = new AbortController();
-      void Promise.all(channels.map(({ queue }) => queue.idle())).then(() => idleController.abort());
+      void Promise.all(channels.map(({ queue }) => queue.waitUntilIdle())).then(() => idleController.abort());
       const signal = AbortSignal.any([idleController.signal, giveUpSignal]);
       await clock.sleepUntil(deadline ?? clock.now() + FINAL_DELIVERY_TIMEOUT_MS, signal).catch(() => undefined);
     },
     close: () => {
-      for (const { queue, complain } of stopController.signal.aborted ? [] : channels) {
+      for (const { queue, reportFailure } of stopController.signal.aborted ? [] : channels) {
         const reason = queue.getUndeliveredReason();
-        if (reason !== null) complain(reason);
+        if (reason !== null) reportFailure(reason);
       }
       stopController.abort();
     },
@@ -106,7 +106,7 @@ interface DeliveryQueue {
   /** Queues a delivery. If `deadline` is set, the job ends at that time and no later attempt is made. */
   enqueue(deliver: () => Promise<void>, deadline: Ms | null): void;
   /** Resolves when the queue has stopped delivering. Never rejects. */
-  idle(): Promise<void>;
+  waitUntilIdle(): Promise<void>;
   /** Returns the reason why a notification is still undelivered, or null if none is. */
   getUndeliveredReason(): string | null;
 }
@@ -193,7 +193,7 @@ const createDeliveryQueue = (
       state.wake.abort();
       state.running ??= Promise.resolve().then(processQueue);
     },
-    idle: async () => state.running ?? undefined,
+    waitUntilIdle: async () => state.running ?? undefined,
     getUndeliveredReason: () =>
       state.next === null && state.running === null ? null : (state.why ?? 'no response before the job ended'),
   };

@@ -63,13 +63,13 @@ const getResponseBodyOrThrow = (
 interface OutboxOptions {
   readonly http: Http<string | Buffer>;
   readonly signal: AbortSignal;
-  readonly complain: (reason: string) => void;
+  readonly reportFailure: (reason: string) => void;
 }
 
 export const createNotificationOutbox = (
   { advice }: NotificationTarget,
   memos: NotificationOutbox['memos'],
-  { http, signal, complain }: OutboxOptions,
+  { http, signal, reportFailure }: OutboxOptions,
 ): NotificationOutbox => {
   const attemptCounts = new Map<string, number>();
   const abandonedKeys = new Set<string>();
@@ -89,7 +89,7 @@ export const createNotificationOutbox = (
       if (response.kind === 'unreachable') throw buildUnreachableError(response, timeoutMs);
       return getResponseBodyOrThrow(response, advice, retryableStatuses);
     },
-    once: async (key, send) => {
+    sendOnce: async (key, send) => {
       if (memos.has(key) || abandonedKeys.has(key)) return;
       try {
         await send();
@@ -100,7 +100,7 @@ export const createNotificationOutbox = (
         attemptCounts.set(key, attempts);
         if (error.trouble === 'unanswered' && attempts < MAX_ATTEMPTS_WITHOUT_RESPONSE) throw error;
         abandonedKeys.add(key);
-        complain(error.message);
+        reportFailure(error.message);
       }
     },
   };

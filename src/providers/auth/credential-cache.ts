@@ -13,7 +13,7 @@ const MAX_USED_LIFETIME_FRACTION = 0.95;
 
 export interface CredentialCache {
   /** Returns the cached credentials. Waits for a login only if there are no valid ones. */
-  readonly current: () => Promise<LoginResult>;
+  readonly get: () => Promise<LoginResult>;
   /** Replaces credentials that a provider rejected. Returns the cached ones if a new login would not help. */
   readonly replaceRejected: (rejected: CloudCredentials) => Promise<LoginResult>;
 }
@@ -38,7 +38,7 @@ export const createCredentialCache = (
     return lastLogin;
   };
   return {
-    current: async () => {
+    get: async () => {
       if (cached === null) return renew();
       const usedFraction = (clock.now() - cached.since) / cached.credentials.lastsMs;
       if (usedFraction >= MAX_USED_LIFETIME_FRACTION) return renew();

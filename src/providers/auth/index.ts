@@ -154,7 +154,7 @@ const createAuthenticatedHttp = (
   const sendWithLogin = async (call: HttpCall): Promise<HttpResult> => {
     if (URL.parse(call.url)?.origin !== spec.origin)
       return { kind: 'unreachable', message: `the credentials of \`${spec.input}\` are sent only to ${spec.origin}` };
-    const login = await waitForLogin(credentials.current, call.options);
+    const login = await waitForLogin(credentials.get, call.options);
     if (!login.ok) return { kind: 'unreachable', message: `\`${spec.input}: ${spec.cloud}\` failed: ${login.problem}` };
     const response = await send(call, login.value);
     if (!isAuthRejection(response)) return response;

@@ -108,7 +108,7 @@ export const createLoadSender = (
   jobSpec: LoadSpec | null,
   { cluster, http }: { readonly cluster: Pick<Cluster, 'podRequest'>; readonly http: AnyMethodHttp },
 ): LoadSender => ({
-  lacks: (load) => describeMissingLoadInputs(load, jobSpec),
+  describeMissingInputs: (load) => describeMissingLoadInputs(load, jobSpec),
   send: async (load, index, target, signal) => {
     const [plannedRequest, missing] = [load.requests[index], describeMissingLoadInputs(load, jobSpec)];
     if (plannedRequest === undefined || missing !== null) return { kind: 'unsent', why: `this job needs ${missing}` };

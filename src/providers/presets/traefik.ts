@@ -55,7 +55,7 @@ const CRD_SERVICE_NAME_PATTERN = '{{namespace}}-{{service}}-([0-9]+|https?)@kube
  * Stable has the hashed name before the canary is added and the Service-based name afterwards, while the canary has
  * only the latter. In `ku[{{arm}}]ernetescrd`, the character class matches `b` for `stable` but not for `canary`.
  */
-const buildIngressRouteVariants: NonNullable<Preset['variantsOf']> = (routes, target) => {
+const buildIngressRouteVariants: NonNullable<Preset['listRouteVariants']> = (routes, target) => {
   const names = [...new Set(routes.flatMap((route) => listSingleBackendServiceNames(route, target)))];
   return names.length === 0
     ? []
@@ -82,7 +82,7 @@ export const traefikPreset: Preset = {
     buildTraefikVariant('{{namespace}}-{{service}}-http-[0-9]+@kubernetesgateway'),
     buildTraefikVariant(CRD_SERVICE_NAME_PATTERN),
   ],
-  variantsOf: buildIngressRouteVariants,
+  listRouteVariants: buildIngressRouteVariants,
   blended: null,
   advice: 'Prometheus must scrape Traefik, with `metrics.prometheus.addServicesLabels` enabled (the default).',
 };

@@ -16,7 +16,7 @@ export const createPrometheusProvider = (options: QueryOptions): MetricsProvider
     check: (queries, signal) => checkPrometheusQueries(runQuery, queries, signal),
     sample: (queries, from, to, signal) =>
       Promise.all(queries.map((query) => samplePrometheusQuery(runQuery, query, from, to, signal))),
-    history: async (queries, from, to, signal) =>
+    readHistory: async (queries, from, to, signal) =>
       (await Promise.all(queries.map((query) => fetchQueryHistory(runQuery, query, from, to, signal)))).flat(),
   };
 };

@@ -32,11 +32,11 @@ export const createPrometheusSeriesIndex = (runQuery: RunQuery, signal: AbortSig
       if (pastSeries === null) return 'unknown';
       return pastSeries.length > 0 ? 'past' : 'never';
     },
-    labels: async (metric, matchers) => {
+    sampleLabels: async (metric, matchers) => {
       const series = (await fetchSeries(`topk(${MAX_EXAMPLE_SERIES}, ${buildMetricSelector(metric, matchers)})`)) ?? [];
       return new Map(series.flatMap(({ labels }) => Object.entries(labels)));
     },
-    values: async (metric, label, matchers) => {
+    listLabelValues: async (metric, label, matchers) => {
       const countQuery = `count by (${quoteLabelNameIfNeeded(label)}) (${buildMetricSelector(metric, matchers)})`;
       const series = await fetchSeries(`topk(${MAX_LABEL_VALUES}, ${countQuery})`);
       if (series === null || series.length >= MAX_LABEL_VALUES) return null;

@@ -176,11 +176,11 @@ export const createScrapedSeriesIndex = (readings: readonly PodScrape[]): Series
   return {
     has: async (metric, matchers) =>
       listMetricSeries(metric).some(({ labels }) => matchesAllLabelTests(labels, matchers)) ? 'now' : 'never',
-    labels: async (metric, matchers) => {
+    sampleLabels: async (metric, matchers) => {
       const matchingSeries = listMetricSeries(metric).filter(({ labels }) => matchesAllLabelTests(labels, matchers));
       return new Map(matchingSeries.flatMap(({ labels }) => [...labels]));
     },
-    values: async (metric, label, matchers) => {
+    listLabelValues: async (metric, label, matchers) => {
       const counts = new Map<string, number>();
       for (const { labels } of listMetricSeries(metric)) {
         if (!matchesAllLabelTests(labels, matchers)) continue;

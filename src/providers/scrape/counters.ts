@@ -15,7 +15,7 @@ export type CounterQuery = BoundQuery & { readonly kind: 'counted' | 'latency' }
  */
 export interface ScrapedCounterTracker {
   /** Builds the query's sample from these scrapes of one version's pods. */
-  sample(query: CounterQuery, readings: readonly PodScrape[]): Sample;
+  buildSample(query: CounterQuery, readings: readonly PodScrape[]): Sample;
 }
 
 /**
@@ -60,7 +60,7 @@ export const createScrapedCounterTracker = (compile: SelectorCompiler): ScrapedC
       : problem(`the query matches more than ${MAX_MATCHED_SERIES} series`);
   };
   return {
-    sample: (query, readings) => {
+    buildSample: (query, readings) => {
       const { metric, arm } = query;
       const buildKey = (name: string): string => JSON.stringify([metric, arm, name]);
       if (query.kind === 'latency') {

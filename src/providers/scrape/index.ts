@@ -188,7 +188,7 @@ const createPodScraper = (options: PodSourceOptions): PodSource => {
             : createInvalidMetricSample(query, `the ${NEEDS_PROMETHEUS_MESSAGE}`),
         ),
       ),
-    history: async (queries) => queries.filter(isCounterQuery).map((query) => createNoDataSample(query, 'empty')),
+    readHistory: async (queries) => queries.filter(isCounterQuery).map((query) => createNoDataSample(query, 'empty')),
   };
 };
 
@@ -198,7 +198,7 @@ const buildSampleFromRound = (counters: ScrapedCounterTracker, query: CounterQue
   const toErrorSample = (message: string, retryAfterMs: Ms | null = null): Sample =>
     createErrorSample(query, { code: 'metrics-unreachable', message, retryAfterMs });
   if (round.kind === 'unlisted') return toErrorSample(`the pods could not be listed: ${round.problem.message}`);
-  if (round.readings.length > 0) return counters.sample(query, round.readings);
+  if (round.readings.length > 0) return counters.buildSample(query, round.readings);
   const { failedPods, endpointErrors, postponedCount } = round;
   const retryDelays = failedPods.flatMap(({ problem }) => problem.retryAfterMs ?? []);
   if (failedPods.length > 0)

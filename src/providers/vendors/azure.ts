@@ -69,12 +69,12 @@ export const azureMonitorVendor: CountProvider = {
     },
     pod: definePodNameSetting('AppRoleInstance', UNQUOTED_FIELD_NAME),
   },
-  url: () => 'https://api.loganalytics.azure.com',
+  buildDefaultUrl: () => 'https://api.loganalytics.azure.com',
   login: { cloud: 'azure', resource: 'https://api.loganalytics.io' },
   perRequest: 20,
   emptyHint:
     'With OpenTelemetry, `AppRoleInstance` may be a random ID until you set `k8s.pod.name` in `OTEL_RESOURCE_ATTRIBUTES`',
-  problemOf: ({ text, use }) => {
+  findQueryError: ({ text, use }) => {
     const unquotedText = blankQuotedStrings(text, QUOTES);
     if (/;|\bago\s*\(/.test(unquotedText))
       return 'must be a single expression without `let` or `ago`. The time range is added automatically';

@@ -205,16 +205,16 @@ export const cloudWatchVendor: CountProvider = {
   // These are the periods under a minute that CloudWatch accepts (`Period` of `MetricStat` in botocore 1.45.8).
   shortBucketsMs: [10_000, 20_000, 30_000],
   delayMs: 180_000,
-  language: { quotes: `"'`, bare: keepNameUnescaped, hasTargetGroups: true },
+  language: { quotes: `"'`, formatUnquoted: keepNameUnescaped, hasTargetGroups: true },
   settings: { region: { example: 'eu-west-1', form: /^[a-z]+(?:-[a-z]+)+-\d+$/ } },
-  url: ({ region = '' }) => `https://monitoring.${region}.${getAwsEndpointDomains(region)[0]}`,
+  buildDefaultUrl: ({ region = '' }) => `https://monitoring.${region}.${getAwsEndpointDomains(region)[0]}`,
   login: { cloud: 'aws', service: 'monitoring' },
   perRequest: 100,
   isAlone: isMetricsInsightsQuery,
-  problemOf: validateCloudWatchQuery,
+  findQueryError: validateCloudWatchQuery,
   // The ALB metrics are described in awsdocs/elb-application-load-balancers-user-guide at fb24293,
   // doc_source/load-balancer-cloudwatch-metrics.md.
-  warningOf: ({ text, isFailures }, allQueries) => {
+  findQueryWarning: ({ text, isFailures }, allQueries) => {
     if (!isFailures || !text.includes('HTTPCode_Target_5XX_Count')) return null;
     if (allQueries.some((query) => parseCloudWatchQuery(query).isDifference)) return null;
     return `\`HTTPCode_Target_5XX_Count\` misses the 502 and 504 that the ALB returns when a pod hangs or drops the connection. Add a metric whose \`failures\` counts \`${ALB_UNANSWERED_EXPRESSION}\``;

@@ -51,7 +51,7 @@ export const datadogVendor: CountProvider = {
   bucketMs: 60_000,
   finestMs: 10_000,
   delayMs: 90_000,
-  language: { quotes: '', bare: keepNameUnescaped },
+  language: { quotes: '', formatUnquoted: keepNameUnescaped },
   settings: {
     site: {
       example: 'datadoghq.eu',
@@ -60,10 +60,10 @@ export const datadogVendor: CountProvider = {
     },
     pod: definePodNameSetting('pod_name'),
   },
-  url: ({ site = '' }) => `https://api.${site.replace(/^ap[pi]\./, '')}`,
+  buildDefaultUrl: ({ site = '' }) => `https://api.${site.replace(/^ap[pi]\./, '')}`,
   headers: ['DD-API-KEY', 'DD-APPLICATION-KEY'],
   perRequest: 20,
-  problemOf: ({ text, use }) => {
+  findQueryError: ({ text, use }) => {
     const textWithoutPlaceholders = text.replace(/\{\{[^{}]*\}\}/g, 'x');
     if (textWithoutPlaceholders.includes('.rollup('))
       return 'remove `.rollup(…)`. It is added automatically for the bucket length';

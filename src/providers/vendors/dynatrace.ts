@@ -88,13 +88,13 @@ export const dynatraceVendor: CountProvider = {
   delayMs: 120_000,
   language: {
     quotes: '"',
-    bare: keepNameUnescaped,
+    formatUnquoted: keepNameUnescaped,
     partly: /\b(?:(?:prefix|contains)\([^()]*|entityName(?:\.startsWith)?\(~?"?)$/,
   },
   settings: { pod: definePodNameSetting('k8s.pod.name') },
   headers: ['Authorization'],
   perRequest: 10,
-  problemOf: ({ text }) => {
+  findQueryError: ({ text }) => {
     if (/^(?:timeseries|fetch)\s/.test(text))
       return 'DQL is not supported. Use a metric selector, such as `shop.requests:filter(eq("k8s.workload.name","{{deployment}}"))`';
     return /:(?:fold|last|timeshift)(?![\w.-])/.test(blankQuotedStrings(text, '"'))

@@ -98,7 +98,7 @@ export const elasticsearchVendor: CountProvider = {
   delayMs: 30_000,
   language: {
     quotes: '"',
-    bare: (name) => name.replace(/[-/]/g, '\\$&'),
+    formatUnquoted: (name) => name.replace(/[-/]/g, '\\$&'),
     pattern: { within: /:\s*\/([^/\s"]*)$/, isWhole: true, example: 'kubernetes.pod.name:/{{pods}}/' },
     partly: /(?:^|[^:\s]\s+)\(*"?$/,
   },
@@ -110,7 +110,7 @@ export const elasticsearchVendor: CountProvider = {
   inCluster: true,
   // A proxied search is sent as a GET, and more queries would not fit into the 4 KB request line.
   perRequest: 4,
-  problemOf: ({ text, use }) => {
+  findQueryError: ({ text, use }) => {
     if (/^\{\s*"/.test(text))
       return 'must be a Lucene query string, such as `kubernetes.pod.name:/{{pods}}/ AND status:>=500`';
     if (/(?:^|[\s(])[\w.@-]+(?<!\b(?:AND|OR|NOT))\s*[<>]/.test(blankLuceneLiterals(text)))
@@ -119,7 +119,7 @@ export const elasticsearchVendor: CountProvider = {
       ? null
       : 'must be `avg`, `min`, `max`, `sum` or a percentile of a field, such as `p99(duration) where kubernetes.pod.name:/{{pods}}/`';
   },
-  warningOf: ({ text }) =>
+  findQueryWarning: ({ text }) =>
     /\s(?:and|or|not)\s/.test(blankLuceneLiterals(text))
       ? 'Lucene treats lower-case `and`, `or` and `not` as search terms, so the query may match nothing. Use `AND`, `OR` and `NOT`'
       : null,

@@ -51,10 +51,10 @@ export const googleMonitoringVendor: CountProvider = {
     project: { example: 'acme-shop', form: /^[a-z0-9][a-z0-9.:-]*$/ },
     pod: { example: 'resource.labels.pod_name', form: /^(?:resource|metric)\.labels?\.\w+$/, default: '' },
   },
-  url: () => 'https://monitoring.googleapis.com',
+  buildDefaultUrl: () => 'https://monitoring.googleapis.com',
   login: { cloud: 'google' },
   perRequest: 1,
-  problemOf: ({ text, use }) => {
+  findQueryError: ({ text, use }) => {
     if (!text.includes('metric.type'))
       return 'must be a monitoring filter with `metric.type = "…"`; for PromQL use `prometheus`';
     if (use === 'count')

@@ -42,7 +42,7 @@ export const graphiteVendor: CountProvider = {
   delayMs: 30_000,
   language: {
     quotes: `"'`,
-    bare: (name) => name.replaceAll('.', '_'),
+    formatUnquoted: (name) => name.replaceAll('.', '_'),
     barePods: convertRegexToGraphiteGlob,
     pattern: { within: /=~([^"']*)$/, isWhole: false, example: "seriesByTag('name=requests','pod=~{{pods}}')" },
     partly: /\b(?:grep|exclude)\(.*,\s*["']$/s,

@@ -58,7 +58,7 @@ export const influxDbVendor: CountProvider = {
   settings: { database: { example: 'telegraf', form: /^[\w ./-]+$/ }, pod: definePodNameSetting('pod_name') },
   inCluster: true,
   perRequest: 12,
-  problemOf: ({ text }) => {
+  findQueryError: ({ text }) => {
     // `;` and `INTO` are rejected even inside quotes. InfluxDB 1 runs statements that write or drop data even on a GET,
     // and a comment can hide where a quote ends.
     if (!/^select\s/i.test(text) || /;|(?<![a-z_])into\b/i.test(text.replace(/\{\{[^{}]*\}\}/g, '')))

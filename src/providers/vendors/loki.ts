@@ -50,7 +50,7 @@ export const lokiVendor: CountProvider = {
   settings: { pod: definePodNameSetting('pod', UNQUOTED_FIELD_NAME) },
   inCluster: true,
   perRequest: 8,
-  problemOf: ({ text, use }) => {
+  findQueryError: ({ text, use }) => {
     if (use === 'value')
       return text.startsWith('{') ? 'must return a number, such as `sum(rate({pod=~"{{pods}}"}[{{window}}]))`' : null;
     return text.startsWith('{')

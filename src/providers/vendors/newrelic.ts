@@ -67,11 +67,12 @@ export const newRelicVendor: CountProvider = {
     pod: definePodNameSetting('host'),
   },
   // The regional API hosts come from newrelic-client-go at dc87be3, pkg/region/region_constants.go.
-  url: ({ region = 'us' }) => `https://api.${/^us$/i.test(region) ? '' : `${region.toLowerCase()}.`}newrelic.com`,
+  buildDefaultUrl: ({ region = 'us' }) =>
+    `https://api.${/^us$/i.test(region) ? '' : `${region.toLowerCase()}.`}newrelic.com`,
   emptyHint: "New Relic's agents write `appName` and `host`; OpenTelemetry writes `service.name` and `k8s.pod.name`",
   headers: ['Api-Key'],
   perRequest: 20,
-  problemOf: ({ text }) => {
+  findQueryError: ({ text }) => {
     if (!/^(?:select|from)\s/i.test(text))
       return "must be NRQL, such as `SELECT count(*) FROM Log WHERE pod_name RLIKE '{{pods}}'`";
     const reservedClause = /\s(since|until|timeseries|facet|limit|compare with)(?:\s|$)/i.exec(
@@ -83,7 +84,7 @@ export const newRelicVendor: CountProvider = {
   },
   // New Relic counts this error metric for APM applications, but sums it for OpenTelemetry services
   // (newrelic/entity-definitions at e4353fd: golden_metrics.yml of apm-application and of ext-service).
-  warningOf: ({ text }) =>
+  findQueryWarning: ({ text }) =>
     /\bcount\(\s*`?apm\.service\.error\.count\b/i.test(text) && /(?<![\w.])service\.name\b/.test(text)
       ? 'for an OpenTelemetry service, New Relic reads errors with `sum(apm.service.error.count)`. `count` may give a different number'
       : null,

@@ -66,7 +66,7 @@ const bindVendorSubQueries = async (
     const usage = { use: role === 'values' ? 'value' : 'count', isFailures: role === 'failures' } as const;
     // The query is validated again because it may come from the saved state. More people can write that state than have
     // the provider's credentials.
-    const validationError = vendor.problemOf?.({ text: written, ...usage }) ?? null;
+    const validationError = vendor.findQueryError?.({ text: written, ...usage }) ?? null;
     if (validationError !== null) return createInvalidQueryProblem(validationError);
     for (const group of usesTargetGroup(written) ? targetGroups.value : ['']) {
       const values = { ...store.values, window: `${spec.bucketMs / 1000}s`, [TARGET_GROUP_PLACEHOLDER]: group };

@@ -23,7 +23,7 @@ const createMissingInputsProvider = (inputs: string): MetricsProvider => {
       paceMs: 5_000,
     }),
     sample: returnErrors,
-    history: returnErrors,
+    readHistory: returnErrors,
   };
 };
 
@@ -40,7 +40,7 @@ export const routeQueriesToVendor = (
     queries.filter((query) => query.store !== undefined),
   ];
   const createDispatcher =
-    (method: 'sample' | 'history'): MetricsProvider['sample'] =>
+    (method: 'sample' | 'readHistory'): MetricsProvider['sample'] =>
     async (queries, ...args) => {
       const [fallbackQueries, vendorQueries] = splitQueries(queries);
       if (vendorQueries.length === 0) return fallbackProvider[method](fallbackQueries, ...args);
@@ -54,7 +54,7 @@ export const routeQueriesToVendor = (
   return {
     ...fallbackProvider,
     sample: createDispatcher('sample'),
-    history: createDispatcher('history'),
+    readHistory: createDispatcher('readHistory'),
     check: async (queries, signal) => {
       const [fallbackQueries, vendorQueries] = splitQueries(queries);
       if (vendorQueries.length === 0) return fallbackProvider.check(fallbackQueries, signal);

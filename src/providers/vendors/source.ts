@@ -17,7 +17,7 @@ const REQUERIED_BUCKETS = 10;
 export const createVendorProvider = (options: VendorProviderOptions): MetricsProvider => ({
   check: (queries, signal) => checkVendorQueries(options, queries, signal),
   sample: createVendorSampler(options),
-  history: async (queries, from, to, signal) => {
+  readHistory: async (queries, from, to, signal) => {
     const { spec } = options;
     const span = { from: getLastCompleteBucketEnd(spec, from), to: getLastCompleteBucketEnd(spec, to) };
     const countedQueries = queries.filter(({ kind }) => kind === 'counted');

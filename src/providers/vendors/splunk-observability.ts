@@ -37,10 +37,10 @@ export const splunkObservabilityVendor: CountProvider = {
   delayMs: 60_000,
   language: { quotes: QUOTES },
   settings: { realm: { example: 'eu0', form: /^[a-z]+\d+$/ }, pod: definePodNameSetting('k8s.pod.name') },
-  url: ({ realm }) => `https://stream.${realm}.signalfx.com`,
+  buildDefaultUrl: ({ realm }) => `https://stream.${realm}.signalfx.com`,
   headers: ['X-SF-Token'],
   perRequest: 20,
-  problemOf: ({ text, use }) => {
+  findQueryError: ({ text, use }) => {
     if (/\bpublish\s*\(|^\w+\s*=/.test(text))
       return 'must be a single unnamed stream without `.publish()`, which is added automatically';
     if (use === 'value' || COUNTING_STREAM.test(text)) return null;
@@ -51,7 +51,7 @@ export const splunkObservabilityVendor: CountProvider = {
     const isPlainData = text.startsWith('data(') && !/\)\s*[-.*/+]/.test(blankQuotedStrings(text, QUOTES));
     return isPlainData ? `must be a count; ${ROLLUP_ADVICE}` : null;
   },
-  warningOf: ({ text, use }) =>
+  findQueryWarning: ({ text, use }) =>
     use === 'value' || COUNTING_STREAM.test(text)
       ? null
       : `the stream may return a rate instead of a count; ${ROLLUP_ADVICE}`,

@@ -53,7 +53,7 @@ export const splunkVendor: CountProvider = {
   delayMs: 60_000,
   language: {
     quotes: '"',
-    bare: keepNameUnescaped,
+    formatUnquoted: keepNameUnescaped,
     pattern: {
       within: /(?:\bregex\s+[\w.]+\s*!?=|\bmatch\([^,()]+,)\s*"([^"]*)$/i,
       isWhole: false,
@@ -67,7 +67,7 @@ export const splunkVendor: CountProvider = {
     "Splunk's OpenTelemetry Collector writes `k8s.namespace.name` and `k8s.pod.name`; Splunk Connect for Kubernetes writes `namespace` and `pod`",
   perRequest: 20,
   isAlone: ({ use }) => use === 'value',
-  problemOf: ({ text, use }) => {
+  findQueryError: ({ text, use }) => {
     if (use === 'value' && !TRAILING_STATS.test(text))
       return 'must end in one function without `as` or `by`, such as `| stats p99(duration)`';
     const unquotedText = blankQuotedStrings(use === 'value' ? text.replace(TRAILING_STATS, '') : text, '"');

@@ -45,7 +45,7 @@ export const withEndpointMetrics = (
 ): MetricsProvider => {
   const endpointProvider = createEndpointMetricsProvider(options);
   const createDispatcher =
-    (method: 'sample' | 'history'): MetricsProvider['sample'] =>
+    (method: 'sample' | 'readHistory'): MetricsProvider['sample'] =>
     async (queries, ...args) => {
       if (!queries.some(isEndpointQuery)) return baseProvider?.[method](queries, ...args) ?? [];
       const baseSamples = queries.every(isEndpointQuery)
@@ -62,7 +62,7 @@ export const withEndpointMetrics = (
       return baseProvider?.readAhead?.(listNonEndpointQueries(queries), signal) ?? null;
     },
     sample: createDispatcher('sample'),
-    history: createDispatcher('history'),
+    readHistory: createDispatcher('readHistory'),
     check: async (queries, signal) => {
       if (baseProvider !== null && !queries.some(isEndpointQuery)) return baseProvider.check(queries, signal);
       const endpointCheck = endpointProvider.check(queries.filter(isEndpointQuery), signal);
@@ -70,7 +70,7 @@ export const withEndpointMetrics = (
       const baseCheck = await baseProvider.check(listNonEndpointQueries(queries), signal);
       return mergeProviderChecks(baseCheck, await endpointCheck);
     },
-    lacks: (metrics) => {
+    describeMissingInputs: (metrics) => {
       if (baseProvider === null && !metrics.every(isEndpointQuery)) return '`prometheus` or `scrape`';
       const needsWebInput = metrics.some(
         ({ endpoint }) => endpoint?.kind === 'web' && resolveWebUrl(endpoint.url, options.web) === null,

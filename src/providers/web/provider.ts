@@ -115,7 +115,7 @@ export const createEndpointMetricsProvider = (options: EndpointOptions): Metrics
       const history = queries.some(({ arm }) => arm === 'canary') ? counts : new Map();
       return (await poll(queries, to, history, signal)).map((entry) => convertResultToSample(...entry));
     },
-    history: async (queries) =>
+    readHistory: async (queries) =>
       queries.filter(({ kind }) => kind !== 'measured').map((query) => createNoDataSample(query, 'empty')),
   };
 };

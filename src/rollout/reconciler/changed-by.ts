@@ -39,12 +39,12 @@ export const findLastForeignWriter = (object: KubeObject, fields: readonly strin
  * fields differ from the ones the rollout wrote.
  */
 export const findWhoChangedRoute = (
-  router: Pick<TrafficRouter, 'fields'>,
+  router: Pick<TrafficRouter, 'listWrittenFields'>,
   cache: ObjectCache,
   target: Target,
 ): string | null => {
   const writers: FieldWriter[] = [];
-  for (const [key, fields] of Object.entries(router.fields(cache, target))) {
+  for (const [key, fields] of Object.entries(router.listWrittenFields(cache, target))) {
     const object = cache.objects.get(key) ?? null;
     const writer = object === null ? null : findLastForeignWriter(object, fields);
     if (writer !== null) writers.push(writer);

@@ -15,7 +15,7 @@ const canRollBack = (
   { plan: { target }, stage }: Rollout,
   cache: ObjectCache,
 ): boolean => {
-  const refs = [...listCanaryServiceRefs(target), ...target.routes, workload.canary(target)];
+  const refs = [...listCanaryServiceRefs(target), ...target.routes, workload.getCanaryRef(target)];
   return stage.attempts === 0 && refs.every((ref) => !isRollbackDisabled(getCachedObject(cache, ref), guard));
 };
 
@@ -37,7 +37,7 @@ export const findCommitBlocker = async (
   if (blocker !== null) return blocker;
   if (!isStableOnOldVersion(rollout.plan, workload.observe(cache, target).stable))
     return 'its pod template was changed';
-  const planned = workload.plan(cache, target, { kind: 'update-stable' }, guard);
+  const planned = workload.planStage(cache, target, { kind: 'update-stable' }, guard);
   if (!planned.ok) return planned.problem;
   const responses = await Promise.all(planned.value.map((request) => cluster.send(request, { dryRun: true, signal })));
   const refusal = responses.find(({ kind }) => kind === 'forbidden' || kind === 'invalid');

@@ -73,7 +73,7 @@ export interface JobDependencies extends RouteSupport {
   readonly cancelled: AbortSignal;
   readonly log: (entry: JournalEntry) => void;
   /** Called when the lock has been acquired. From then on, the action's post step has work to do. */
-  readonly locked: (target: { readonly namespace: string; readonly deployment: string }) => void;
+  readonly onLocked: (target: { readonly namespace: string; readonly deployment: string }) => void;
   /** Receives a snapshot of the rollout at each milestone, such as a new step or phase. */
   readonly progress: (rollout: Rollout) => void;
   /** Receives the rollout's state after every event. */

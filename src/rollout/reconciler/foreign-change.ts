@@ -62,13 +62,13 @@ export const findForeignRouteChange = (
   if (writtenSplits === null || !shouldDetectForeignChange(rollout, intent)) return null;
   const { target, original } = rollout.plan;
   const keysToPatchBySplit = writtenSplits.map((traffic) =>
-    listRequestObjectKeys(router.plan(cache, target, traffic, guard, original)),
+    listRequestObjectKeys(router.planTraffic(cache, target, traffic, guard, original)),
   );
   const hasOwnSplit = (key: string): boolean => keysToPatchBySplit.some((keys) => keys !== null && !keys.includes(key));
   const isChanged = planned.ok
     ? listRequestObjectKeys(planned)?.some((key) => !hasOwnSplit(key) && !isClaimedByAnotherRun(cache, key, guard))
     : keysToPatchBySplit.every((keys) => keys === null);
   if (isChanged !== true) return null;
-  const current = router.current(cache, target, original);
+  const current = router.readTraffic(cache, target, original);
   return formatRouteChangedMessage(findWhoChangedRoute(router, cache, target), current.ok ? null : current.problem);
 };

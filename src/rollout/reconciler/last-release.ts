@@ -71,7 +71,7 @@ export const withLastReleaseAnnotation = (
   request: WriteRequest,
 ): WriteRequest => {
   const { namespace, deployment } = rollout.plan.target;
-  const ref = context.workload.stable(namespace, deployment);
+  const ref = context.workload.getStableRef(namespace, deployment);
   const stable = getCachedObject(cache, ref);
   if (rollout.phase !== 'promoting' || stable === null || toCacheKey(request.ref) !== toCacheKey(ref)) return request;
   const record = buildLastReleaseRecord(context, rollout, cache, parseLastReleaseAnnotation(stable));

@@ -88,7 +88,7 @@ const listVersionPods = (
   const cachedList = state.lists.get(version);
   if (cachedList !== undefined && cachedList.at >= since) return cachedList.pods;
   const signal = AbortSignal.any([state.stopSignal, AbortSignal.timeout(POD_LIST_TIMEOUT_MS)]);
-  const pods = cluster.list(workload.podsOf(cache, state.target, version), signal).then((listResult) => {
+  const pods = cluster.list(workload.getPodsRef(cache, state.target, version), signal).then((listResult) => {
     if (listResult.kind !== 'ok' || !listResult.value.some(isReadyConditionTrue)) state.lists.delete(version);
     if (listResult.kind !== 'ok') return problem(`the pods could not be listed: ${listResult.message}`);
     return ok(listResult.value.filter(({ metadata }) => metadata.deletionTimestamp === undefined));

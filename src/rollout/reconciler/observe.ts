@@ -37,12 +37,12 @@ export const listPollRefs = (
   depth: ObserveEffect['depth'],
 ): readonly ReadRef[] => {
   const refs = [
-    ...router.reads(plan.target),
+    ...router.listReads(plan.target),
     ...listRouterCreatedRefs(plan.target),
-    ...workload.reads(plan.target, depth === 'pods'),
+    ...workload.listReads(plan.target, depth === 'pods'),
   ];
   if (depth !== 'light') return refs;
-  const { kind } = workload.canary(plan.target);
+  const { kind } = workload.getCanaryRef(plan.target);
   return refs.filter((ref) => !isListRef(ref) && (ref.kind === kind || isRouteRef(plan, ref)));
 };
 
@@ -61,18 +61,18 @@ export const buildObservation = (
 ): Observation => {
   const { router, workload, guard } = adapters;
   const { target, original } = rollout.plan;
-  const traffic = router.current(cache, target, original);
+  const traffic = router.readTraffic(cache, target, original);
   const versions = workload.observe(cache, target);
   const asWanted = hasDesiredTraffic(adapters, rollout, cache, poll.want);
   const readVersionHealth = (version: VersionRole): readonly PodHealth[] =>
-    readPodHealth(workload.pods(cache, target, version));
+    readPodHealth(workload.listPods(cache, target, version));
   const deployment = getCachedObject(cache, createObjectRef(DEPLOYMENT, target.namespace, target.canaryDeployment));
-  const failure = findStartFailureReason(deployment, workload.pods(cache, target, 'canary'));
+  const failure = findStartFailureReason(deployment, workload.listPods(cache, target, 'canary'));
   return {
     at,
     ...(poll.depth === 'pods' && {
       health: { stable: readVersionHealth('stable'), canary: readVersionHealth('canary') },
-      canaryPods: workload.pods(cache, target, 'canary').filter(mayPodBeRunning).length,
+      canaryPods: workload.listPods(cache, target, 'canary').filter(mayPodBeRunning).length,
     }),
     asked: poll.want,
     traffic: traffic.ok ? traffic.value : null,
@@ -80,7 +80,7 @@ export const buildObservation = (
     changedBy: asWanted ? null : findWhoChangedRoute(router, cache, target),
     asWanted,
     verification: router.verify(cache, target, poll.want, original),
-    progress: poll.stage === null ? null : workload.progress(cache, target, poll.stage),
+    progress: poll.stage === null ? null : workload.readProgress(cache, target, poll.stage),
     restored: wereAllRoutesRead(router, cache, target) && router.restore(cache, target, original, guard).length === 0,
     stable: versions.stable === null ? null : withoutStalePodData(versions.stable, poll),
     canary: versions.canary === null ? null : buildCanaryStatus(versions.canary, failure, poll),
@@ -118,7 +118,7 @@ const hasDesiredTraffic = (
   const { target, original } = rollout.plan;
   if (rollout.phase === 'rolling-back')
     return wereAllRoutesRead(router, cache, target) && router.planRollback(cache, target, guard, original).length === 0;
-  const planned = router.plan(cache, target, desiredTraffic, guard, original);
+  const planned = router.planTraffic(cache, target, desiredTraffic, guard, original);
   return planned.ok && planned.value.length === 0;
 };
 

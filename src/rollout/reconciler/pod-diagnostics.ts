@@ -33,11 +33,11 @@ export const collectPodReport = async (context: ReconcileContext, rollout: Rollo
   const signal = AbortSignal.timeout(DIAGNOSTICS_TIMEOUT_MS);
   try {
     const [read, jobPods] = await Promise.all([
-      readObjectsIntoCache(cluster, workload.reads(target, true), signal),
+      readObjectsIntoCache(cluster, workload.listReads(target, true), signal),
       listFailedJobCheckPods(context, rollout, signal),
     ]);
     if (read.kind === 'failed') return { pods: [] };
-    const failedPods = [...jobPods, ...sortPodsWorstFirst(workload.pods(read.cache, target, 'canary'))];
+    const failedPods = [...jobPods, ...sortPodsWorstFirst(workload.listPods(read.cache, target, 'canary'))];
     const [pods, diagnostics] = await Promise.all([
       rollout.phase === 'rolling-back' ? readPodNotes(cluster, failedPods, signal) : [],
       // A cancelled job skips the diagnostics, because it has only seconds left.
@@ -60,11 +60,13 @@ export const readPodDiagnostics = async (
   const { cluster, workload, readsLogs = true } = context;
   const { target } = rollout.plan;
   const readVersionUsage = async (version: VersionRole): Promise<PodResourceUsage | null> => {
-    const listResult = await cluster.list({ ...workload.podsOf(cache, target, version), ...POD_METRICS }, signal);
+    const listResult = await cluster.list({ ...workload.getPodsRef(cache, target, version), ...POD_METRICS }, signal);
     return listResult.kind === 'ok' ? computeMeanPodUsage(listResult.value) : null;
   };
   const readVersionLogs = async (version: VersionRole): Promise<readonly string[]> => {
-    const pods = readsLogs ? sortPodsWorstFirst(workload.pods(cache, target, version)).slice(0, LOG_LIMITS.pods) : [];
+    const pods = readsLogs
+      ? sortPodsWorstFirst(workload.listPods(cache, target, version)).slice(0, LOG_LIMITS.pods)
+      : [];
     return (await Promise.all(pods.map((pod) => readPodLogs(context, rollout, pod, signal)))).flat();
   };
   const [stable, canary, canaryLogs] = await Promise.all([
@@ -99,7 +101,7 @@ const readPodLogs = async (
     .map(async ({ name, restarts }) => {
       const previousFlags = restarts > 0 ? [true, false] : [false];
       const responses = await Promise.all(
-        previousFlags.map((previous) => cluster.logs(ref, name, LOG_LIMITS.lines, previous, signal, seconds)),
+        previousFlags.map((previous) => cluster.readLogs(ref, name, LOG_LIMITS.lines, previous, signal, seconds)),
       );
       // While a container waits to restart, its current and previous logs are the same, so duplicates are removed.
       return [...new Set(responses.filter((response) => response.kind === 'ok').map(({ value }) => value))];

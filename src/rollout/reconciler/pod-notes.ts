@@ -39,7 +39,7 @@ const readPodStateAndLog = async (cluster: Cluster, pod: KubeObject, signal: Abo
   };
   if (worstContainer === undefined) return { ...note, lines: [] };
   const ref = createObjectRef(POD, pod.metadata.namespace ?? '', pod.metadata.name);
-  const logs = await cluster.logs(
+  const logs = await cluster.readLogs(
     ref,
     worstContainer.name,
     MAX_LOG_LINES,

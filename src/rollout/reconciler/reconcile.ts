@@ -107,7 +107,7 @@ const watchCommands = async (
   onCommand: (command: RolloutCommand) => void,
 ): Promise<void> => {
   try {
-    for await (const command of store.commands(signal)) onCommand(command);
+    for await (const command of store.watchCommands(signal)) onCommand(command);
   } catch {
     // The signal fired, or the stream failed permanently. The next run will find any pending command.
   }

@@ -137,7 +137,7 @@ export const bindMetricQueries = (
         metric: spec.name,
         arm: version,
         replicaLabels: spec.replicaLabels,
-        pods: workload.podsOf(cache, target, version),
+        pods: workload.getPodsRef(cache, target, version),
       };
       const endpoint = spec.endpoint && bindEndpointPlaceholders(spec.endpoint, values);
       if (endpoint !== undefined)
@@ -179,4 +179,6 @@ export const findMissingMetricInputs = (
   source: MetricsProvider | null,
   metrics: readonly MetricSpec[],
 ): string | null =>
-  source === null && metrics.length > 0 ? '`prometheus` or `scrape`' : (source?.lacks?.(metrics) ?? null);
+  source === null && metrics.length > 0
+    ? '`prometheus` or `scrape`'
+    : (source?.describeMissingInputs?.(metrics) ?? null);

@@ -28,13 +28,13 @@ export const runSmokeTests = async (
   signal: AbortSignal,
 ): Promise<SmokeOutcome> => {
   const { cluster, workload } = context;
-  const listResult = await cluster.list(workload.podsOf(cache, target, version), signal);
+  const listResult = await cluster.list(workload.getPodsRef(cache, target, version), signal);
   if (listResult.kind !== 'ok') return toUnsentSmokeOutcome(listResult);
   const pods = listResult.value.filter(
     (pod) => pod.metadata.deletionTimestamp === undefined && isReadyConditionTrue(pod),
   );
   if (pods.length === 0) return { kind: 'unasked', code: 'canary-not-ready', why: `no ${version} pod is ready` };
-  const readableRef = workload.canary(target);
+  const readableRef = workload.getCanaryRef(target);
   const outcomes = await Promise.all(
     smoke.map((check) => runSmokeTestWithRetries({ ...context, readableRef }, check, pods, signal)),
   );

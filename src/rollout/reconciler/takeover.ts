@@ -165,7 +165,7 @@ const reopenAndClaimRollout = async (
 ): Promise<Result<SuccessfulTakeover, string>> => {
   const { clock, store } = context;
   // A command that was sent while no job was running is applied before anything else.
-  const pending = await store.pending(AbortSignal.timeout(READ_TIMEOUT_MS)).catch(() => null);
+  const pending = await store.takePendingCommand(AbortSignal.timeout(READ_TIMEOUT_MS)).catch(() => null);
   const commands: RolloutCommand[] = [];
   if (pending?.kind === 'ok' && pending.value !== null) commands.push(pending.value);
   if (options.command != null) commands.push(options.command);
@@ -230,6 +230,10 @@ export const readVersionStatuses = async (
   { cluster, workload }: Pick<ReconcileContext, 'cluster' | 'workload'>,
   { plan: { target } }: Rollout,
 ): Promise<VersionStatuses | null> => {
-  const read = await readObjectsIntoCache(cluster, workload.reads(target, true), AbortSignal.timeout(READ_TIMEOUT_MS));
+  const read = await readObjectsIntoCache(
+    cluster,
+    workload.listReads(target, true),
+    AbortSignal.timeout(READ_TIMEOUT_MS),
+  );
   return read.kind === 'read' ? workload.observe(read.cache, target) : null;
 };

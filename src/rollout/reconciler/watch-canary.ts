@@ -20,7 +20,7 @@ export const watchCanaryReadyPods = async (
   signal: AbortSignal,
   onPodsLost: () => void,
 ): Promise<void> => {
-  const ref = workload.canary(target);
+  const ref = workload.getCanaryRef(target);
   const watchRef = { ...createListRef(ref, ref.namespace), fieldSelector: `metadata.name=${ref.name}` };
   const countReadyPods = (object: KubeObject | null): number => {
     const cache: ObjectCache = { objects: new Map([[toCacheKey(ref), object]]), lists: new Map() };

@@ -24,7 +24,7 @@ const REQUEST_TIMEOUT_MS: Ms = 10_000;
 const UNREADY_WARNING_AFTER_MS: Ms = 90_000;
 
 /** Lists the objects that must be read, in addition to routes and Services, before a watchdog can be started. */
-export const listWatchdogRefs = ({ watchdog }: ReconcileContext, { target }: Plan) => watchdog?.reads(target) ?? [];
+export const listWatchdogRefs = ({ watchdog }: ReconcileContext, { target }: Plan) => watchdog?.listReads(target) ?? [];
 
 /**
  * Builds the requests that start the watchdog, or none if it is running. The cache must hold a full poll and the
@@ -53,7 +53,7 @@ export const buildWatchdogDryRunRequests = (
   cache: ObjectCache,
 ): readonly WriteRequest[] => {
   const orders = { plan, guard, returns: router.planDeferredRollback(cache, plan.target, guard), lastResort: null };
-  return watchdog?.creation(orders, 'dry-run') ?? [];
+  return watchdog?.planCreation(orders, 'dry-run') ?? [];
 };
 
 /**
@@ -66,14 +66,14 @@ const readWatchdogPods = async (
   cache: ObjectCache,
   signal: AbortSignal,
 ): Promise<WatchdogPods> => {
-  const uid = watchdog === null ? undefined : getCachedObject(cache, watchdog.ref(target))?.metadata.uid;
+  const uid = watchdog === null ? undefined : getCachedObject(cache, watchdog.getJobRef(target))?.metadata.uid;
   if (watchdog === null || uid === undefined) return { pods: [], log: '' };
-  const listResult = await cluster.list(buildJobPodsRef(watchdog.ref(target)), signal);
+  const listResult = await cluster.list(buildJobPodsRef(watchdog.getJobRef(target)), signal);
   const labelledPods = listResult.kind === 'ok' ? listResult.value : [];
   const pods = labelledPods.filter(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.uid === uid));
   const pod = pods.at(-1);
   if (pod === undefined || !readsLogs) return { pods, log: '' };
-  const log = await cluster.logs(
+  const log = await cluster.readLogs(
     createObjectRef(POD, target.namespace, pod.metadata.name),
     'watchdog',
     1,
@@ -94,12 +94,12 @@ export const readWatchdogStartupProgress = async (
   if (watchdog === null) return { kind: 'done' };
   const read = await readObjectsIntoCache(cluster, listWatchdogRefs(context, plan), signal);
   if (read.kind === 'failed') return { kind: 'pending', waitingFor: `${read.what}: ${read.problem.message}` };
-  const health = watchdog.health(read.cache, plan.target);
+  const health = watchdog.readHealth(read.cache, plan.target);
   // A job without the watchdog's inputs cannot start one. `superviseWatchdog` warns about that.
   const cannotStartWatchdog =
     health.kind !== 'unready' && buildWatchdogDryRunRequests(context, plan, pollCache).length === 0;
   if (health.kind === 'alive' || cannotStartWatchdog) return { kind: 'done' };
-  return watchdog.startup(plan, health, await readWatchdogPods(context, plan, read.cache, signal));
+  return watchdog.readStartupProgress(plan, health, await readWatchdogPods(context, plan, read.cache, signal));
 };
 
 /** True from the first weight until a rollback starts or the point of no return is passed. */
@@ -139,7 +139,7 @@ export const superviseWatchdog = async (
 };
 
 const describeUnreadyWatchdog = ({ watchdog }: ReconcileContext, { target }: Plan): string =>
-  `The watchdog (${watchdog === null ? '' : formatObjectRef(watchdog.ref(target))}) cannot read the Lease. Its pod is not starting, lacks RBAC permissions or cannot reach the API server. If the runner is lost in the meantime, only the next run or \`command: sweep\` recovers this rollout`;
+  `The watchdog (${watchdog === null ? '' : formatObjectRef(watchdog.getJobRef(target))}) cannot read the Lease. Its pod is not starting, lacks RBAC permissions or cannot reach the API server. If the runner is lost in the meantime, only the next run or \`command: sweep\` recovers this rollout`;
 
 /** Reads the watchdog's health, and restarts the watchdog if it is dead or missing. Returns null if the read failed. */
 const pollAndRestartWatchdog = async (
@@ -152,12 +152,12 @@ const pollAndRestartWatchdog = async (
   const callSignal = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]);
   const read = await readObjectsIntoCache(cluster, listWatchdogRefs(context, plan), callSignal).catch(() => null);
   if (watchdog === null || read?.kind !== 'read') return null;
-  const health = watchdog.health(read.cache, plan.target);
+  const health = watchdog.readHealth(read.cache, plan.target);
   if (health.kind === 'alive' || health.kind === 'unready') return health;
   const why = health.kind === 'dead' ? `failed: ${health.reason}` : 'was deleted';
   const restart = await restartWatchdog(context, plan, callSignal);
   const restartText = restart.ok ? 'It was restarted' : `It could not be restarted: ${restart.problem}`;
-  warn(`The watchdog (${formatObjectRef(watchdog.ref(plan.target))}) ${why}. ${restartText}`);
+  warn(`The watchdog (${formatObjectRef(watchdog.getJobRef(plan.target))}) ${why}. ${restartText}`);
   return health;
 };
 

@@ -65,7 +65,13 @@ const listFencedObjects = (
   ];
   const routerObjects = listOwnedRouterObjects(cache, plan.target, guard);
   const claimableRoutes = routes.filter((ref) => mayClaimRoute(cache, ref, plan.target, { router, guard }));
-  const refs = [...service, ...claimableRoutes, ...routerObjects, ...workload.marked(plan.target), ...createdRefs];
+  const refs = [
+    ...service,
+    ...claimableRoutes,
+    ...routerObjects,
+    ...workload.listFencedObjects(plan.target),
+    ...createdRefs,
+  ];
   return [...new Map(refs.map((ref) => [toCacheKey(ref), ref])).values()];
 };
 
@@ -121,7 +127,7 @@ export const buildRequestsForIntent = (
     case 'watchdog':
       return ok(buildWatchdogStartRequests(context, rollout.plan, cache));
     case 'workload':
-      return workload.plan(cache, target, intent.stage, guard);
+      return workload.planStage(cache, target, intent.stage, guard);
   }
 };
 
@@ -131,7 +137,7 @@ const buildTrafficRequests = (
   desiredTraffic: Traffic,
   cache: ObjectCache,
 ): Result<readonly WriteRequest[], string> => {
-  const planned = router.plan(cache, target, desiredTraffic, guard, original);
+  const planned = router.planTraffic(cache, target, desiredTraffic, guard, original);
   if (!planned.ok || committedAt === null) return planned;
   return ok(planned.value.map((request) => withoutRollbackToken(request, guard)));
 };
@@ -179,7 +185,9 @@ const listToleratedChangeWarnings = (
   cache: ObjectCache,
 ): readonly string[] => {
   if (intent.kind === 'workload')
-    return (workload.notes?.(cache, plan.target, intent.stage) ?? []).filter((message) => !warnings.includes(message));
+    return (workload.describeKeptChanges?.(cache, plan.target, intent.stage) ?? []).filter(
+      (message) => !warnings.includes(message),
+    );
   if (intent.kind !== 'traffic') return [];
   return router
     .check(cache, plan.target, plan.original)
@@ -287,7 +295,7 @@ const listRefsForWrite = (context: ReconcileContext, { plan }: Rollout, intent: 
 
 /** True if the routes have been read at least once. A rollback planned without them would write nothing. */
 const areRoutesCached = ({ router }: ReconcileContext, { plan }: Rollout, cache: ObjectCache): boolean =>
-  router.reads(plan.target).every((ref) => isListRef(ref) || cache.objects.has(toCacheKey(ref)));
+  router.listReads(plan.target).every((ref) => isListRef(ref) || cache.objects.has(toCacheKey(ref)));
 
 const findRollbackBlocker = (
   context: ReconcileContext,

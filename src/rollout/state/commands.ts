@@ -21,7 +21,7 @@ const MAX_CONFLICTS = 5;
 const RETRY_DELAY_MS: Ms = 500;
 const COMMAND_ANNOTATIONS = [COMMAND_ANNOTATION, COMMAND_BY_ANNOTATION, COMMAND_ID_ANNOTATION] as const;
 
-export type CommandChannel = Pick<StateStore, 'commands' | 'pending' | 'submitCommand' | 'acknowledge'>;
+export type CommandChannel = Pick<StateStore, 'watchCommands' | 'takePendingCommand' | 'submitCommand' | 'acknowledge'>;
 
 interface ConfigMapAccess {
   readonly cluster: Cluster;
@@ -35,8 +35,8 @@ interface ConfigMapAccess {
 export const createCommandChannel = (cluster: Cluster, ref: ObjectRef, clock: Clock): CommandChannel => {
   const channel = { cluster, ref };
   return {
-    commands: (signal) => streamPendingCommands(channel, clock, signal),
-    pending: async (signal) => {
+    watchCommands: (signal) => streamPendingCommands(channel, clock, signal),
+    takePendingCommand: async (signal) => {
       const received = await receivePendingCommand(channel, null, signal);
       return received.kind === 'missing' ? { kind: 'ok', value: null } : received;
     },

@@ -93,15 +93,15 @@ export const createJobWatchdog = (configuredSpec: WatchdogSpec | null): Watchdog
   permissions: [
     { group: 'batch', resource: 'jobs', verbs: ['get', 'create', 'delete'], why: 'create and delete the watchdog Job' },
   ],
-  ref: getWatchdogJobRef,
-  reads: (target) => [getWatchdogJobRef(target), getStateConfigMapRef(target)],
-  creation: (orders, stateUid) => buildWatchdogCreateRequests(configuredSpec, orders, stateUid),
+  getJobRef: getWatchdogJobRef,
+  listReads: (target) => [getWatchdogJobRef(target), getStateConfigMapRef(target)],
+  planCreation: (orders, stateUid) => buildWatchdogCreateRequests(configuredSpec, orders, stateUid),
   start: (cache, orders) => buildWatchdogReplaceRequests(configuredSpec, cache, orders),
   remove: buildWatchdogRemovalRequests,
-  health: (cache, target) => {
+  readHealth: (cache, target) => {
     const job = findCurrentWatchdogJob(cache, target);
     return job === null ? { kind: 'absent' } : getWatchdogHealth(job);
   },
-  startup: evaluateWatchdogStartup,
-  role: formatWatchdogRole,
+  readStartupProgress: evaluateWatchdogStartup,
+  formatRole: formatWatchdogRole,
 });

@@ -36,7 +36,7 @@ const formatPolicyRule = (ref: ObjectRef, verbs: string): string =>
 /**
  * Formats the watchdog's Role and RoleBinding as YAML, limited to named objects. The action never creates them itself.
  */
-export const formatWatchdogRole: Watchdog['role'] = ({ target, watchdog }) => {
+export const formatWatchdogRole: Watchdog['formatRole'] = ({ target, watchdog }) => {
   if (watchdog === null) return null;
   const { namespace, deployment } = target;
   const stateRefs = [LEASE, CONFIG_MAP].map((type) =>

@@ -158,7 +158,7 @@ const createAlbRouteAdapter = (service: KubeObject | null): RouteAdapter => ({
   limits: { relative: { largest: 999, parts: 100 }, maxBackends: 5 },
   zeroWeightEntry: true,
   noneIfAbsent: true,
-  rules: parseAlbIngressRules,
+  parseRules: parseAlbIngressRules,
   handlesObject: isAlbIngress,
   insert: (_rule, stable, { canary }, { canaryService }) => {
     const name = findKeyIgnoringCase(stable.fields, 'serviceName');
@@ -181,7 +181,7 @@ const createAlbRouteAdapter = (service: KubeObject | null): RouteAdapter => ({
   undefine: removeCopiedAnnotations,
   encode: encodeActionOperations,
   check: checkAlbIngress,
-  fields: ({ form }: RouteRule) => {
+  listWrittenFields: ({ form }: RouteRule) => {
     const key = parseActionAnnotationForm(form)?.key;
     return key === undefined ? [] : [`metadata.annotations[${key}]`];
   },
@@ -218,7 +218,8 @@ const createAlbWeightedRouter = (service: KubeObject | null): TrafficRouter =>
     // several minutes.
     // https://github.com/kubernetes-sigs/aws-load-balancer-controller/issues/3588
     settleMs: 120_000,
-    reads: ({ namespace, service: name }) => (name === null ? [] : [createObjectRef(SERVICE, namespace, name)]),
+    listRelatedReads: ({ namespace, service: name }) =>
+      name === null ? [] : [createObjectRef(SERVICE, namespace, name)],
     checkRelated: checkIngressAgainstService,
     writes: [
       'the JSON of the annotations `alb.ingress.kubernetes.io/actions.<name>` that forward to the Service',
@@ -228,7 +229,7 @@ const createAlbWeightedRouter = (service: KubeObject | null): TrafficRouter =>
 
 const albWeightedRouter: TrafficRouter = {
   ...createAlbWeightedRouter(null),
-  plan: (cache, target, ...rest) => {
+  planTraffic: (cache, target, ...rest) => {
     const service = findStableService(cache, target);
     // Authentication annotations may have been added to the Service since the pre-flight check.
     const routeLosingAuth = listExistingRoutes(cache, target).find(
@@ -238,11 +239,11 @@ const albWeightedRouter: TrafficRouter = {
       return problem(
         `${formatObjectRef(routeLosingAuth.ref)}: a second target group would change the authentication configured on Service ${target.service}`,
       );
-    return createAlbWeightedRouter(service).plan(cache, target, ...rest);
+    return createAlbWeightedRouter(service).planTraffic(cache, target, ...rest);
   },
-  fields: (cache, target) => {
+  listWrittenFields: (cache, target) => {
     const service = findStableService(cache, target);
-    const fieldsByRoute = { ...createAlbWeightedRouter(service).fields(cache, target) };
+    const fieldsByRoute = { ...createAlbWeightedRouter(service).listWrittenFields(cache, target) };
     for (const ref of target.routes) {
       const object = getCachedObject(cache, ref);
       const keys = object === null ? [] : Object.keys(collectAnnotationsForCanary(object, service, target));

@@ -186,7 +186,7 @@ const readPreviewIngressPaths = (object: KubeObject, service: string): readonly 
     {
       service: null,
       identity,
-      point: () => [],
+      pointAtService: () => [],
       remove: [...previewPaths].reverse().map(({ at }) => buildRemoveOperation(at)),
     },
   ];
@@ -216,7 +216,7 @@ const readPreviewAction = (object: KubeObject, name: string, service: string): P
   return {
     service: hasConditions ? (asString(targetGroup?.serviceName) ?? '') : '',
     identity: [],
-    point: (targetService) => {
+    pointAtService: (targetService) => {
       if (!hasConditions && targetService !== service) return [];
       const actionJson = buildForwardActionJson(targetService, targetGroup?.servicePort);
       return [buildAddOperation(buildAnnotationPointer(actionKey), actionJson)];
@@ -267,7 +267,7 @@ export const albPreviewAdapter: PreviewRulesAdapter = {
     );
     return backend?.path === undefined ? null : formatPublicAddress(backend.path.host, backend.path.fields.path);
   },
-  rules: (object, service) => {
+  listRules: (object, service) => {
     const previewActions = Object.keys(object.metadata.annotations ?? {})
       .filter((key) => key.startsWith(ALB_ACTIONS_PREFIX))
       .map((key) => key.slice(ALB_ACTIONS_PREFIX.length))
@@ -277,7 +277,7 @@ export const albPreviewAdapter: PreviewRulesAdapter = {
       ...previewActions.map((name) => readPreviewAction(object, name, service)),
     ];
   },
-  fields: (object, service) => {
+  listWrittenFields: (object, service) => {
     const names = listAlbActionNames(object).filter((name) => findStablePortInAction(object, name, service) !== null);
     return [
       'spec.rules[].http.paths[]',

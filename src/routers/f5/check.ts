@@ -32,7 +32,7 @@ const readControllerState = ({ object }: Pick<WeightedRoute, 'object'>) => {
 };
 
 /** A VirtualServer's `status.state` has no generation, so it can reject a weight but not confirm it. */
-export const verifyVirtualServerStatus: NonNullable<RouteAdapter['status']> = (route): Verification | null => {
+export const verifyVirtualServerStatus: NonNullable<RouteAdapter['readStatus']> = (route): Verification | null => {
   const { state, text } = readControllerState(route);
   if (state !== 'Invalid') return null;
   return {

@@ -68,7 +68,7 @@ const parseSplitsOrAction = (
   if (Array.isArray(splits) && splits.length > 0)
     return parseBackendList(splits, `${pointer}/splits`, createVirtualServerSplitParser(classifyUpstream), {
       weight: 'weight',
-      absent: () => 0,
+      getDefaultWeight: () => 0,
     });
   if (!isRecord(action)) return action === undefined ? [] : null;
   const description = createVirtualServerSplitParser(classifyUpstream)({ action });
@@ -124,7 +124,7 @@ const listRoutesAndMatches = (object: KubeObject, serviceNames: ServiceNames): r
   return routesAndMatches;
 };
 
-const parseVirtualServerRules: RouteAdapter['rules'] = (object, serviceNames) => {
+const parseVirtualServerRules: RouteAdapter['parseRules'] = (object, serviceNames) => {
   const routes = listVirtualServerRoutes(object);
   if (!Array.isArray(routes) || !routes.every(isRecord))
     return problem(`spec.${getRoutesFieldName(object)} is not a list of routes`);
@@ -180,7 +180,7 @@ const restoreStableOnlyRule: NonNullable<RouteAdapter['restoreForm']> = (rule) =
   return [buildAddOperation(stable.weightAt, total), ...removeCanarySplits(rule)];
 };
 
-const listWrittenRuleFields: RouteAdapter['fields'] = (rule) => {
+const listWrittenRuleFields: RouteAdapter['listWrittenFields'] = (rule) => {
   const fields: string[] = [];
   for (const stable of listBackendsByRole(rule, 'stable')) {
     const canaryName = toCanaryUpstreamName(stable.pair);
@@ -207,7 +207,7 @@ const createSplitsAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   kind,
   limits: { sum: { total: TOTAL_WEIGHT, decimals: 0 }, maxBackends: null },
   zeroWeightEntry: true,
-  rules: parseVirtualServerRules,
+  parseRules: parseVirtualServerRules,
   insertSetsStableWeight: ({ form }) => form === ACTION_FORM,
   insert: insertCanarySplit,
   remove: (rule, backend) => (backend === listBackendsByRole(rule, 'canary')[0] ? removeCanarySplits(rule) : []),
@@ -219,8 +219,8 @@ const createSplitsAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   define: addCanaryUpstreams,
   undefine: removeCanaryUpstreams,
   check: checkVirtualServer,
-  status: verifyVirtualServerStatus,
-  fields: listWrittenRuleFields,
+  readStatus: verifyVirtualServerStatus,
+  listWrittenFields: listWrittenRuleFields,
 });
 
 const API_VERSION = 'k8s.nginx.org/v1';

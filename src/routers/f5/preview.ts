@@ -126,7 +126,7 @@ const readPreviewMatches = (
   if (removeOperations.length === 0) return null;
   const hasOnlyPreviewMatches = removeOperations.length === matches.length;
   const remove = hasOnlyPreviewMatches ? [buildRemoveOperation(`${pointer}/matches`)] : removeOperations;
-  return { service: null, identity, point: () => [], remove };
+  return { service: null, identity, pointAtService: () => [], remove };
 };
 
 const insertPreviewMatches: PreviewRulesAdapter['open'] = (object, service, targetService, cohort) => {
@@ -161,7 +161,7 @@ const insertPreviewMatches: PreviewRulesAdapter['open'] = (object, service, targ
   return ok([...upstreamOperations, ...matchOperations]);
 };
 
-const listPreviewMatchesAndUpstreams: PreviewRulesAdapter['rules'] = (object, service, preview) => {
+const listPreviewMatchesAndUpstreams: PreviewRulesAdapter['listRules'] = (object, service, preview) => {
   const serviceNames = toPreviewServiceNames(object, service, preview);
   const previewUpstreamNames = listPreviewUpstreamNames(object, serviceNames);
   const previewRules: PreviewRule[] = [];
@@ -179,7 +179,7 @@ const listPreviewMatchesAndUpstreams: PreviewRulesAdapter['rules'] = (object, se
     previewRules.push({
       service: currentService ?? '',
       identity: [buildTestOperation(`${pointer}/name`, name)],
-      point: (targetService) => [
+      pointAtService: (targetService) => [
         buildAddOperation(`${pointer}/service`, formatUpstreamService(upstream, targetService)),
       ],
       remove: [buildRemoveOperation(pointer)],
@@ -204,8 +204,8 @@ export const f5PreviewAdapter: PreviewRulesAdapter = {
     );
     return formatPublicAddress(getVirtualServerSpec(object).host, route?.path?.replace(/^=\s*/, ''));
   },
-  rules: listPreviewMatchesAndUpstreams,
-  fields: (object, service) => {
+  listRules: listPreviewMatchesAndUpstreams,
+  listWrittenFields: (object, service) => {
     const classifyUpstream = createUpstreamClassifier(object, toPreviewServiceNames(object, service, ''));
     const names = listUpstreams(object).flatMap((upstream) => upstream.name ?? []);
     const stable = names.filter((name) => classifyUpstream(name).role === 'stable');

@@ -47,7 +47,7 @@ const createBackendRefParser =
     };
   };
 
-const parseGatewayRouteRules: RouteAdapter['rules'] = (object, serviceNames) => {
+const parseGatewayRouteRules: RouteAdapter['parseRules'] = (object, serviceNames) => {
   const list = getGatewayRouteSpec(object).rules ?? [];
   if (!Array.isArray(list)) return problem('spec.rules is not a list');
   const parseBackendRef = createBackendRefParser(object.metadata.namespace ?? serviceNames.namespace, serviceNames);
@@ -69,10 +69,10 @@ const createBackendRefsAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   limits: GATEWAY_API_LIMITS,
   detectLimits: computeGatewayWeightLimits,
   zeroWeightEntry: true,
-  rules: parseGatewayRouteRules,
+  parseRules: parseGatewayRouteRules,
   ...createBackendListWriters('name', ({ text }) => `${text}.backendRefs`),
   check: checkGatewayApiRoute,
-  status: verifyGatewayRouteStatus,
+  readStatus: verifyGatewayRouteStatus,
 });
 
 const GROUP = 'gateway.networking.k8s.io';
@@ -134,12 +134,12 @@ const gatewayWeightedRouter = createWeightedRouter({
     {
       kind: UDP_ROUTE,
       routesToService: (object, service) =>
-        doesRouteSendTrafficToStable({ rules: parseGatewayRouteRules }, object, service),
+        doesRouteSendTrafficToStable({ parseRules: parseGatewayRouteRules }, object, service),
     },
   ],
   rung: 'V1',
   settleMs: GENERIC_GATEWAY_PROFILE.settleMs,
-  settleOf: (routes) => computeGatewaySettleMs(routes.map(({ object }) => object)),
+  getSettleMs: (routes) => computeGatewaySettleMs(routes.map(({ object }) => object)),
   writes: ['`spec.rules[].backendRefs[].weight`', 'an entry of `spec.rules[].backendRefs` for the canary'],
 });
 

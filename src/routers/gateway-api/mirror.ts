@@ -24,7 +24,7 @@ const readMirroredRule = (
     return {
       share: null,
       identity: [],
-      put: (share) => {
+      setShare: (share) => {
         const filter = cloneJsonWithChanges({
           type: 'RequestMirror',
           requestMirror: { backendRef: { name: canaryService, port: stable.port }, percent: share / 100 },
@@ -39,7 +39,7 @@ const readMirroredRule = (
   return {
     share: Math.round((filters[mirrorIndex]?.requestMirror?.percent ?? 100) * 100),
     identity: [buildTestOperation(`${filterPointer}/requestMirror/backendRef/name`, canaryService)],
-    put: (share) => [buildAddOperation(`${filterPointer}/requestMirror/percent`, share / 100)],
+    setShare: (share) => [buildAddOperation(`${filterPointer}/requestMirror/percent`, share / 100)],
     remove: [buildRemoveOperation(filters.length === 1 ? pointer : filterPointer)],
   };
 };
@@ -59,7 +59,7 @@ export const gatewayMirrorAdapter: MirrorAdapter = {
       ? null
       : `${unsupportedProfile.title} is not known to support percentage-based mirroring`;
   },
-  rules: (object, service, canaryService) => {
+  listRules: (object, service, canaryService) => {
     const mirroredRules: MirroredRule[] = [];
     for (const [index, rule] of listGatewayRouteRules(object).entries()) {
       const [stable] = listActiveBackendRefs(rule, service);

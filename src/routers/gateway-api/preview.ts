@@ -85,11 +85,11 @@ export const gatewayPreviewAdapter: PreviewRouteAdapter = {
     const stableRule = listGatewayRouteRules(object).find((rule) => listActiveBackendRefs(rule, service).length > 0);
     return `${host}${stableRule?.matches?.[0]?.path?.value ?? '/'}`;
   },
-  names: (copy) =>
+  listServiceFields: (copy) =>
     listGatewayRouteRules(copy).flatMap((rule, ruleIndex) =>
       listBackendRefs(rule).map(
         ({ name = '' }, index) => [`/spec/rules/${ruleIndex}/backendRefs/${index}/name`, name] as const,
       ),
     ),
-  status: ({ ref, object }) => verifyGatewayRouteStatus({ ref, object, rules: [] }),
+  readStatus: ({ ref, object }) => verifyGatewayRouteStatus({ ref, object, rules: [] }),
 };

@@ -135,7 +135,7 @@ const checkStickyHttpRoute: CookieRuleFormat['check'] = (route, sources) => {
   return findings;
 };
 
-export const createHttpRouteStickyAdapter = (rules: RouteAdapter['rules']): StickyAdapter =>
+export const createHttpRouteStickyAdapter = (rules: RouteAdapter['parseRules']): StickyAdapter =>
   createCookieRulesAdapter({
     rules,
     copy: buildCookieMatchRule,
@@ -149,6 +149,6 @@ export const createHttpRouteStickyAdapter = (rules: RouteAdapter['rules']): Stic
     // Traefik keeps only one list of filters for each Service and port, taken from the last backendRef (3.7.1,
     // loadService). The cookie rules must therefore set the cookie too.
     repeatsCookie: (route) => listControllerProfiles(route).some(({ name }) => name === 'traefik'),
-    field: () => 'spec.rules',
+    formatFieldPath: () => 'spec.rules',
     backendField: ({ text }, { name }) => `${text}.backendRefs[${name}]`,
   });

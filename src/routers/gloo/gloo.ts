@@ -35,7 +35,7 @@ import {
  * A Gloo destination without a weight gets no traffic (projects/gloo/pkg/translator/route_config.go,
  * setWeightedClusters).
  */
-const DESTINATION_LIST_FORMAT: BackendListFormat = { weight: 'weight', absent: () => 0 };
+const DESTINATION_LIST_FORMAT: BackendListFormat = { weight: 'weight', getDefaultWeight: () => 0 };
 
 /** Describes a destination as a backend. `pointerPrefix` is the JSON Pointer to it within the backend's entry. */
 const describeGlooDestination = (
@@ -85,7 +85,7 @@ const parseRouteActionBackends = (
   return parseBackendList(multi.destinations, `${pointer}/multi/destinations`, describeEntry, DESTINATION_LIST_FORMAT);
 };
 
-const parseGlooRouteRules: RouteAdapter['rules'] = (object, serviceNames) => {
+const parseGlooRouteRules: RouteAdapter['parseRules'] = (object, serviceNames) => {
   const list = locateGlooRouteList(object);
   if (!Array.isArray(list.value)) return problem(`${list.text} is not a list`);
   return parseRouteRules(listGlooRoutes(object), (route, index) => {
@@ -162,15 +162,15 @@ const createGlooRouteAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   // that.
   limits: { relative: { largest: 100_000_000, parts: 1000 }, maxBackends: null },
   zeroWeightEntry: true,
-  rules: parseGlooRouteRules,
+  parseRules: parseGlooRouteRules,
   insert: insertCanaryDestination,
   insertSetsStableWeight: ({ form }) => form !== null,
   remove: buildRemoveBackendOperations,
   restoreForm: restoreSingleDestination,
   rename: pointDestinationAtStable,
   check: checkGlooRoute,
-  status: verifyGlooRouteStatus,
-  fields: ({ text, form }, { service, canaryService }, isScaled) => {
+  readStatus: verifyGlooRouteStatus,
+  listWrittenFields: ({ text, form }, { service, canaryService }, isScaled) => {
     if (form !== null) return [`${text}.routeAction.single`, `${text}.routeAction.multi`];
     const list = `${text}.routeAction.multi.destinations`;
     return [`${list}[${canaryService}]`, isScaled ? `${list}[].weight` : `${list}[${service}].weight`];

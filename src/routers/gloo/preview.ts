@@ -135,7 +135,7 @@ const insertPreviewRoutes: PreviewRulesAdapter['open'] = (object, service, targe
   );
 };
 
-const listPreviewRoutes: PreviewRulesAdapter['rules'] = (object, service) => {
+const listPreviewRoutes: PreviewRulesAdapter['listRules'] = (object, service) => {
   const name = `${PREVIEW_ROUTE_PREFIX}${service}`;
   const previewRules: PreviewRule[] = [];
   for (const [index, route] of listGlooRoutes(object).entries()) {
@@ -145,7 +145,7 @@ const listPreviewRoutes: PreviewRulesAdapter['rules'] = (object, service) => {
     previewRules.push({
       service: currentService?.service ?? '',
       identity: [buildTestOperation(`${pointer}/name`, name)],
-      point: (targetService) => {
+      pointAtService: (targetService) => {
         if (currentService === null) return [];
         const destination = currentService.withService(targetService);
         return [buildAddOperation(`${pointer}${PREVIEW_DESTINATION_POINTER}`, destination)];
@@ -171,6 +171,6 @@ export const glooPreviewAdapter: PreviewRulesAdapter = {
     const matcher = route?.matchers?.[0];
     return formatPublicAddress(getGlooSpec(object).virtualHost?.domains?.[0], matcher?.prefix || matcher?.exact);
   },
-  rules: listPreviewRoutes,
-  fields: (object, service) => [`${locateGlooRouteList(object).text}[${PREVIEW_ROUTE_PREFIX}${service}]`],
+  listRules: listPreviewRoutes,
+  listWrittenFields: (object, service) => [`${locateGlooRouteList(object).text}[${PREVIEW_ROUTE_PREFIX}${service}]`],
 };

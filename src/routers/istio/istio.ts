@@ -71,7 +71,7 @@ const withSoleDestinationWeight = (backends: readonly Backend[]): readonly Backe
     backends.length === 1 && backend.weight === 0 ? { ...backend, weight: SOLE_DESTINATION_WEIGHT } : backend,
   );
 
-const parseVirtualServiceRules: RouteAdapter['rules'] = (object, serviceNames) => {
+const parseVirtualServiceRules: RouteAdapter['parseRules'] = (object, serviceNames) => {
   const spec = getVirtualServiceSpec(object);
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
   const routeRules: RouteRule[] = [];
@@ -121,7 +121,7 @@ const virtualServiceAdapter: RouteAdapter = {
   limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
   // The canary can stay in the rule at weight 0, because Istio then gives Envoy only the other destination.
   zeroWeightEntry: true,
-  rules: parseVirtualServiceRules,
+  parseRules: parseVirtualServiceRules,
   noneIfAbsent: true,
   insert: (_rule, stable, { canary }, serviceNames) => [
     buildInsertAfterOperation(
@@ -143,8 +143,8 @@ const virtualServiceAdapter: RouteAdapter = {
     return operations;
   },
   check: checkIstioVirtualService,
-  status: verifyIstiodAnalysis,
-  fields: (rule, { canaryService }, isScaled) => {
+  readStatus: verifyIstiodAnalysis,
+  listWrittenFields: (rule, { canaryService }, isScaled) => {
     const formatDestinationPath = (host: string): string => `${rule.text}.route[destination.host=${host}]`;
     const hosts = [
       ...new Set(listBackendsByRole(rule, 'stable').flatMap(({ fields }) => parseIstioDestination(fields)?.host ?? [])),
@@ -168,7 +168,7 @@ const istioWeightedRouter = createWeightedRouter({
     '`spec.http[].route[].weight`, `spec.tls[].route[].weight`, `spec.tcp[].route[].weight`',
     'an entry of that `route` for the canary',
   ],
-  reads: (target) => [createObjectRef(DEPLOYMENT, target.namespace, target.deployment)],
+  listRelatedReads: (target) => [createObjectRef(DEPLOYMENT, target.namespace, target.deployment)],
   checkRelated: checkAmbientMode,
 });
 

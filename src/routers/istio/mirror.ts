@@ -16,7 +16,7 @@ const readMirroredRule = ({ rule, index, stable }: StableHttpRule, canaryService
     return {
       share: null,
       identity: [],
-      put: (share) => {
+      setShare: (share) => {
         const mirror = cloneJsonWithChanges({
           destination: { ...destination, host },
           percentage: { value: share / 100 },
@@ -31,7 +31,7 @@ const readMirroredRule = ({ rule, index, stable }: StableHttpRule, canaryService
   return {
     share: Math.round((mirrors[mirrorIndex]?.percentage?.value ?? 100) * 100),
     identity: [buildTestOperation(`${mirrorPointer}/destination/host`, host)],
-    put: (share) => [buildAddOperation(`${mirrorPointer}/percentage`, { value: share / 100 })],
+    setShare: (share) => [buildAddOperation(`${mirrorPointer}/percentage`, { value: share / 100 })],
     remove: [buildRemoveOperation(mirrors.length === 1 ? pointer : mirrorPointer)],
   };
 };
@@ -49,7 +49,7 @@ export const istioMirrorAdapter: MirrorAdapter = {
       ? 'a rule uses `mirror`, which cannot be combined with `mirrors`. Convert it to `mirrors`'
       : null;
   },
-  rules: (object, service, canaryService) =>
+  listRules: (object, service, canaryService) =>
     listStableHttpRules(object, service)
       .filter(({ rule }) => !isIstioPreviewRule(rule))
       .map((stableRule) => readMirroredRule(stableRule, canaryService)),

@@ -84,7 +84,7 @@ export const istioPreviewAdapter: PreviewRulesAdapter = {
     const uri = listStableHttpRules(object, service)[0]?.rule.match?.[0]?.uri;
     return `${host}${uri?.prefix ?? uri?.exact ?? '/'}`;
   },
-  rules: (object, service) => {
+  listRules: (object, service) => {
     const name = `${PREVIEW_RULE_PREFIX}${service}`;
     const previewRules: PreviewRule[] = [];
     for (const [index, rule] of listVirtualServiceRules(object, 'http').entries()) {
@@ -94,7 +94,7 @@ export const istioPreviewAdapter: PreviewRulesAdapter = {
       previewRules.push({
         service: host.split('.')[0] ?? '',
         identity: [buildTestOperation(`${pointer}/name`, name)],
-        point: (targetService) => [
+        pointAtService: (targetService) => [
           buildAddOperation(`${pointer}/route/0/destination/host`, replaceServiceInHost(host, targetService)),
         ],
         remove: [buildRemoveOperation(pointer)],
@@ -102,5 +102,5 @@ export const istioPreviewAdapter: PreviewRulesAdapter = {
     }
     return previewRules;
   },
-  fields: (_object, service) => [`spec.http[${PREVIEW_RULE_PREFIX}${service}]`],
+  listWrittenFields: (_object, service) => [`spec.http[${PREVIEW_RULE_PREFIX}${service}]`],
 };

@@ -35,7 +35,7 @@ const buildCookieMatchRule: CookieRuleFormat['copy'] = (route, rule, pattern, { 
   route: [backend],
 });
 
-export const createVirtualServiceStickyAdapter = (rules: RouteAdapter['rules']): StickyAdapter =>
+export const createVirtualServiceStickyAdapter = (rules: RouteAdapter['parseRules']): StickyAdapter =>
   createCookieRulesAdapter({
     rules,
     copy: buildCookieMatchRule,
@@ -50,6 +50,6 @@ export const createVirtualServiceStickyAdapter = (rules: RouteAdapter['rules']):
       const reason = `no rule in spec.http routes to Service ${route.target.service}`;
       return [buildStickyUnsupportedFinding(route, reason, 'Remove `sticky`.')];
     },
-    field: (route) => `spec.http[${buildStickyRuleName(route)}]`,
+    formatFieldPath: (route) => `spec.http[${buildStickyRuleName(route)}]`,
     backendField: ({ text }, { fields }) => `${text}.route[destination.host=${parseIstioDestination(fields)?.host}]`,
   });

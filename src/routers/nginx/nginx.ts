@@ -55,7 +55,7 @@ const previewFields: PreviewFieldsAdapter = {
           [toNginxAnnotationPointer('canary-by-header'), name],
           [toNginxAnnotationPointer('canary-by-header-value'), value],
         ],
-  closed: ({ kind, name }) =>
+  listClosedFields: ({ kind, name }) =>
     kind === 'cookie'
       ? [[toNginxAnnotationPointer('canary-by-cookie'), DISABLED_PREVIEW_VALUE]]
       : [
@@ -174,7 +174,7 @@ const nginxIngressAdapter: SiblingRouteAdapter = {
   handlesObject: isNginxCompatibleIngress,
   readsSiblings: true,
   findLocations: (object, _namespace, service) => findIngressLocations(object, service),
-  backends: listIngressServiceNames,
+  listBackends: listIngressServiceNames,
   routesToService: (object, { name }) => {
     if (isIdleCanaryIngress(object)) return false;
     return getDefaultBackendService(object) === name ? true : null;

@@ -62,6 +62,6 @@ export const skipperIngressPreviewAdapter: PreviewRouteAdapter = {
     const path = listIngressPaths(object).find((candidate) => candidate.service === service);
     return formatPublicAddress(path?.host, path?.fields.path);
   },
-  names: (copy) =>
+  listServiceFields: (copy) =>
     listIngressPaths(copy).map(({ at, service = '' }) => [`${at}/backend/service/name`, service] as const),
 };

@@ -329,7 +329,7 @@ export const skipperIngressAdapter: RouteAdapter = {
   limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
   zeroWeightEntry: true,
   noneIfAbsent: true,
-  rules: parseSkipperIngressRules,
+  parseRules: parseSkipperIngressRules,
   handlesObject: isSkipperIngress,
   routesOutsideRules: (object, serviceNames) => isStableDefaultBackend(object, serviceNames) || null,
   insert: (_rule, stable, { canary }, { canaryService }, object) => {
@@ -368,7 +368,7 @@ export const skipperIngressAdapter: RouteAdapter = {
       ...checkConsistentHashAnnotation(route),
     ];
   },
-  fields: ({ text }, { canaryService }) => [
+  listWrittenFields: ({ text }, { canaryService }) => [
     `${text}[${canaryService}]`,
     `metadata.annotations[${BACKEND_WEIGHTS_ANNOTATION}]`,
   ],

@@ -117,7 +117,7 @@ const readPreviewRoutes = (object: KubeObject, previewNames: ReadonlySet<string>
   if (removeOperations.length === 0) return null;
   const hasOnlyAddedRoutes = removeOperations.length === routes.length;
   const remove = hasOnlyAddedRoutes ? [buildRemoveOperation('/spec/routes')] : removeOperations;
-  return { service: null, identity, point: () => [], remove };
+  return { service: null, identity, pointAtService: () => [], remove };
 };
 
 const appendPreviewRoutes: PreviewRulesAdapter['open'] = (object, service, targetService, cohort) => {
@@ -157,7 +157,7 @@ const appendPreviewRoutes: PreviewRulesAdapter['open'] = (object, service, targe
   return ok(operations);
 };
 
-const listPreviewRoutesAndBackends: PreviewRulesAdapter['rules'] = (object, service, preview) => {
+const listPreviewRoutesAndBackends: PreviewRulesAdapter['listRules'] = (object, service, preview) => {
   const previewNames = listPreviewBackendNames(object, toPreviewServiceNames(object, service, preview));
   const previewRules: PreviewRule[] = [];
   const previewRoutes = readPreviewRoutes(object, previewNames);
@@ -168,7 +168,7 @@ const listPreviewRoutesAndBackends: PreviewRulesAdapter['rules'] = (object, serv
     previewRules.push({
       service: serviceName ?? '',
       identity: [buildTestOperation(`${pointer}/name`, name)],
-      point: (targetService) => [buildAddOperation(`${pointer}/serviceName`, targetService)],
+      pointAtService: (targetService) => [buildAddOperation(`${pointer}/serviceName`, targetService)],
       remove: [buildRemoveOperation(pointer)],
     });
   }
@@ -189,8 +189,8 @@ export const routeGroupPreviewAdapter: PreviewRulesAdapter = {
     )?.route;
     return formatPublicAddress(getRouteGroupSpec(object).hosts?.[0], route?.path || route?.pathSubtree);
   },
-  rules: listPreviewRoutesAndBackends,
-  fields: (object, service) => [
+  listRules: listPreviewRoutesAndBackends,
+  listWrittenFields: (object, service) => [
     'spec.routes[]',
     ...listStableDefinitions(object, service).map(({ name }) => `spec.backends[${toPreviewBackendName(name)}]`),
   ],

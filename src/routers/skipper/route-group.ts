@@ -95,7 +95,7 @@ const ROUTE_GROUP = createRouteKind('zalando.org/v1', 'RouteGroup', 'routegroups
  */
 const BACKEND_LIST_FORMAT: BackendListFormat = {
   weight: 'weight',
-  absent: (written) => (written.every((weight) => (weight ?? 0) === 0) ? 1 : 0),
+  getDefaultWeight: (written) => (written.every((weight) => (weight ?? 0) === 0) ? 1 : 0),
 };
 
 const createRouteGroupBackendParser = (definitions: readonly BackendDefinition[]) => {
@@ -230,7 +230,7 @@ export const routeGroupAdapter: RouteAdapter = {
   limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
   zeroWeightEntry: true,
   noneIfAbsent: true,
-  rules: parseRouteGroupRules,
+  parseRules: parseRouteGroupRules,
   insert: (_rule, stable, { canary }) => [
     buildInsertFirstOperation(
       stable,
@@ -250,7 +250,7 @@ export const routeGroupAdapter: RouteAdapter = {
       ...checkConsistentHashBackends(route, serviceNames),
     ];
   },
-  fields: (rule, _serviceNames, isScaled) => {
+  listWrittenFields: (rule, _serviceNames, isScaled) => {
     const stableNames = listBackendsByRole(rule, 'stable').map(({ name }) => name);
     return [
       ...stableNames.map((name) => `spec.backends[${toCanaryBackendName(name)}]`),

@@ -47,22 +47,22 @@ const selectRouterForTarget = ({ routes }: Pick<Target, 'routes'>): TrafficRoute
 
 const findSkipperPublicAddress: FindPublicAddress = (object, service) => {
   const router = object.kind === 'Ingress' ? ingressRouter : routeGroupRouter;
-  return router.preview?.address(object, service) ?? null;
+  return router.preview?.findPublicAddress(object, service) ?? null;
 };
 
 /** The router for Skipper, which sets weights in an Ingress annotation or in a RouteGroup. */
 export const skipperRouter: TrafficRouter = {
   ...ingressRouter,
-  ...(ingressRouter.preview && { preview: { ...ingressRouter.preview, address: findSkipperPublicAddress } }),
-  creates: (target) => selectRouterForTarget(target).creates?.(target) ?? [],
-  reads: (target) => selectRouterForTarget(target).reads(target),
+  ...(ingressRouter.preview && { preview: { ...ingressRouter.preview, findPublicAddress: findSkipperPublicAddress } }),
+  listCreatedObjects: (target) => selectRouterForTarget(target).listCreatedObjects?.(target) ?? [],
+  listReads: (target) => selectRouterForTarget(target).listReads(target),
   check: (cache, target, ...rest) => selectRouterForTarget(target).check(cache, target, ...rest),
-  current: (cache, target, ...rest) => selectRouterForTarget(target).current(cache, target, ...rest),
-  plan: (cache, target, ...rest) => selectRouterForTarget(target).plan(cache, target, ...rest),
+  readTraffic: (cache, target, ...rest) => selectRouterForTarget(target).readTraffic(cache, target, ...rest),
+  planTraffic: (cache, target, ...rest) => selectRouterForTarget(target).planTraffic(cache, target, ...rest),
   planRollback: (cache, target, ...rest) => selectRouterForTarget(target).planRollback(cache, target, ...rest),
   planDeferredRollback: (cache, target, ...rest) =>
     selectRouterForTarget(target).planDeferredRollback(cache, target, ...rest),
   restore: (cache, target, ...rest) => selectRouterForTarget(target).restore(cache, target, ...rest),
   verify: (cache, target, ...rest) => selectRouterForTarget(target).verify(cache, target, ...rest),
-  fields: (cache, target) => selectRouterForTarget(target).fields(cache, target),
+  listWrittenFields: (cache, target) => selectRouterForTarget(target).listWrittenFields(cache, target),
 };

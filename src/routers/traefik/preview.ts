@@ -120,7 +120,7 @@ export const traefikPreviewAdapter: PreviewRouteAdapter = {
     const [, path = '/'] = /\bPath(?:Prefix)?\(`([^`]+)`/.exec(match) ?? [];
     return host === undefined ? null : `${host}${path}`;
   },
-  names: (copy) =>
+  listServiceFields: (copy) =>
     listIngressRouteRules(copy).flatMap((route, routeIndex) =>
       asObjectList(route.services).map(
         ({ name = '' }, index) => [`/spec/routes/${routeIndex}/services/${index}/name`, name] as const,

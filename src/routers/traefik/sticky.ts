@@ -50,7 +50,7 @@ const buildStickyCookieOperations = (route: StickyRoute, stable: Backend | undef
     : [buildAddOperation(STICKY_POINTER, desiredConfig)];
 };
 
-export const createTraefikStickyAdapter = (parseRules: RouteAdapter['rules']): StickyAdapter => {
+export const createTraefikStickyAdapter = (parseRules: RouteAdapter['parseRules']): StickyAdapter => {
   const listRouteBackends = ({ object, target }: StickyRoute): readonly Backend[] => {
     const rules = parseRules(object, target);
     return rules.ok ? rules.value.flatMap(({ backends }) => backends) : [];
@@ -74,7 +74,7 @@ export const createTraefikStickyAdapter = (parseRules: RouteAdapter['rules']): S
         ),
       ];
     },
-    original: readStickyConfig,
+    recordOriginal: readStickyConfig,
     listPinnedVersions,
     isPinned: (route) => new Set(listPinnedVersions(route)).size === 2,
     write: (route, shouldPin) => {
@@ -84,6 +84,6 @@ export const createTraefikStickyAdapter = (parseRules: RouteAdapter['rules']): S
     },
     release: () => [],
     remove: restoreStickyConfig,
-    fields: () => ['spec.weighted.sticky'],
+    listWrittenFields: () => ['spec.weighted.sticky'],
   };
 };

@@ -66,7 +66,7 @@ const createTraefikBackendParser = (
 /** The adapter fields that all Traefik kinds share. Each has a list of weighted services, whose default weight is 1. */
 const commonAdapterFields: Pick<
   RouteAdapter,
-  'limits' | 'zeroWeightEntry' | 'insert' | 'remove' | 'rename' | 'fields'
+  'limits' | 'zeroWeightEntry' | 'insert' | 'remove' | 'rename' | 'listWrittenFields'
 > = {
   limits: { relative: { largest: 1_000_000, parts: 1000 }, maxBackends: null },
   // The canary is removed at weight 0, because it may be broken. A Traefik route fails entirely if any of its Services
@@ -121,7 +121,7 @@ const restoreSoleZeroWeight: NonNullable<RouteAdapter['restoreForm']> = (rule) =
   ];
 };
 
-const parseIngressRouteRules: RouteAdapter['rules'] = (object, serviceNames) => {
+const parseIngressRouteRules: RouteAdapter['parseRules'] = (object, serviceNames) => {
   const list = getIngressRouteSpec(object).routes ?? [];
   if (!Array.isArray(list)) return problem('spec.routes is not a list');
   return parseRouteRules(listIngressRouteRules(object), ({ match, priority, services }, index) => {
@@ -158,7 +158,7 @@ const doesIngressRouteTargetStable: NonNullable<RouteAdapter['routesOutsideRules
 const ingressRouteAdapter: RouteAdapter = {
   ...commonAdapterFields,
   kind: { ...createTraefikRouteKind('IngressRoute', 'ingressroutes'), yields: true },
-  rules: parseIngressRouteRules,
+  parseRules: parseIngressRouteRules,
   restoreForm: restoreSoleZeroWeight,
   routesOutsideRules: doesIngressRouteTargetStable,
   check: checkIngressRoute,
@@ -167,7 +167,7 @@ const ingressRouteAdapter: RouteAdapter = {
 const ingressRouteTcpAdapter: RouteAdapter = {
   ...commonAdapterFields,
   kind: createTraefikRouteKind('IngressRouteTCP', 'ingressroutetcps'),
-  rules: parseIngressRouteRules,
+  parseRules: parseIngressRouteRules,
   restoreForm: restoreSoleZeroWeight,
   routesOutsideRules: doesIngressRouteTargetStable,
   check: checkIngressRouteTcp,
@@ -196,7 +196,7 @@ const describeUnweightedTraefikService: NonNullable<TrafficRouter['describeOther
   return wayOut === null ? null : { whose: 'references it, but has no weights', wayOut };
 };
 
-const parseTraefikServiceRules: RouteAdapter['rules'] = (object, serviceNames) => {
+const parseTraefikServiceRules: RouteAdapter['parseRules'] = (object, serviceNames) => {
   const spec = getTraefikServiceSpec(object);
   const { weighted } = spec;
   if (!isRecord(weighted)) return problem(findUnweightedFormAdvice(spec) ?? 'spec.weighted is missing');
@@ -230,7 +230,7 @@ const doesTraefikServiceTargetStable: NonNullable<RouteAdapter['routesOutsideRul
 const traefikServiceAdapter: RouteAdapter = {
   ...commonAdapterFields,
   kind: createTraefikRouteKind('TraefikService', 'traefikservices'),
-  rules: parseTraefikServiceRules,
+  parseRules: parseTraefikServiceRules,
   routesOutsideRules: doesTraefikServiceTargetStable,
   check: checkTraefikService,
 };

@@ -27,12 +27,12 @@ export interface SeriesIndex {
    */
   has(metric: string, matchers: readonly LabelTest[]): Promise<SeriesPresence>;
   /** Returns the labels of some series that satisfy the matchers, each with one example value. */
-  labels(metric: string, matchers: readonly LabelTest[]): Promise<ReadonlyMap<string, string>>;
+  sampleLabels(metric: string, matchers: readonly LabelTest[]): Promise<ReadonlyMap<string, string>>;
   /**
    * Returns a label's values among the series that satisfy the matchers, most frequent first. Returns null if the list
    * would be incomplete.
    */
-  values(metric: string, label: string, matchers: readonly LabelTest[]): Promise<readonly string[] | null>;
+  listLabelValues(metric: string, label: string, matchers: readonly LabelTest[]): Promise<readonly string[] | null>;
 }
 
 /** A selector that matches no series of stable, together with the metric's other selectors that do. */
@@ -166,7 +166,7 @@ const checkLabelsOnlyOtherAppsUse = async (
           const labelPresence = await seriesIndex.has(metric, [...matchers, buildLabelExistsMatcher(matcher)]);
           return {
             labelPresence,
-            values: (labelPresence === 'now' ? await seriesIndex.values(metric, label, matchers) : null) ?? [],
+            values: (labelPresence === 'now' ? await seriesIndex.listLabelValues(metric, label, matchers) : null) ?? [],
           };
         }),
       );
@@ -338,12 +338,12 @@ const describeAvailableLabels = async (
   metric: string,
 ): Promise<string> => {
   const matchers = others.find((other) => other.metric === metric)?.matchers ?? [];
-  const labels = [...(await seriesIndex.labels(metric, matchers))]
+  const labels = [...(await seriesIndex.sampleLabels(metric, matchers))]
     .filter(([label]) => label !== '__name__')
     .sort(([, a], [, b]) => Number(isStatusCodeOrClass(b)) - Number(isStatusCodeOrClass(a)));
   const descriptions = await Promise.all(
     labels.slice(0, MAX_SHOWN_VALUES).map(async ([label, value]) => {
-      const values = isStatusCodeOrClass(value) ? await seriesIndex.values(metric, label, matchers) : null;
+      const values = isStatusCodeOrClass(value) ? await seriesIndex.listLabelValues(metric, label, matchers) : null;
       return values === null ? formatMetricText(label) : `${formatMetricText(label)} (${formatLabelValues(values)})`;
     }),
   );
@@ -357,7 +357,7 @@ const checkUnknownLabelValue = async (
   { metric, matcher, hasStableSeries }: UnmatchedMatcher,
 ): Promise<SelectorDiagnosis> => {
   if ((await seriesIndex.has(metric, [matcher])) !== 'never') return EMPTY_DIAGNOSIS;
-  const values = await seriesIndex.values(metric, matcher.label, []);
+  const values = await seriesIndex.listLabelValues(metric, matcher.label, []);
   const prediction = values === null ? ({ kind: 'open' } as const) : predictFutureMatch(matcher, values);
   if (prediction.kind === 'never' && hasStableSeries)
     return {

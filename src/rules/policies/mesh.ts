@@ -22,7 +22,7 @@ import {
 
 interface MeshPolicyKind extends PolicyKind {
   /** Returns the policy's pod selector, or null if the policy applies to the whole namespace or to a Service. */
-  readonly selector: (object: KubeObject) => LabelSelector | null;
+  readonly readSelector: (object: KubeObject) => LabelSelector | null;
 }
 
 const defineIstioKind = (group: string, kind: string, plural: string): ResourceKind =>
@@ -43,22 +43,22 @@ const getLinkerdServerSelector = (object: KubeObject): LabelSelector | null => {
 const MESH_POLICY_KINDS: readonly MeshPolicyKind[] = [
   {
     type: defineIstioKind('security', 'AuthorizationPolicy', 'authorizationpolicies'),
-    selector: getIstioWorkloadSelector,
+    readSelector: getIstioWorkloadSelector,
     consequence: 'the canary would have different authorization rules than stable',
   },
   {
     type: defineIstioKind('security', 'PeerAuthentication', 'peerauthentications'),
-    selector: getIstioWorkloadSelector,
+    readSelector: getIstioWorkloadSelector,
     consequence: 'the canary would have a different mTLS mode than stable, and could reject its clients',
   },
   {
     type: defineIstioKind('security', 'RequestAuthentication', 'requestauthentications'),
-    selector: getIstioWorkloadSelector,
+    readSelector: getIstioWorkloadSelector,
     consequence: 'the canary would not validate request tokens the way stable does',
   },
   {
     type: defineIstioKind('networking', 'Sidecar', 'sidecars'),
-    selector: getIstioWorkloadSelector,
+    readSelector: getIstioWorkloadSelector,
     consequence: "the canary's proxies would see different Services and ports than stable's",
   },
   {
@@ -66,12 +66,12 @@ const MESH_POLICY_KINDS: readonly MeshPolicyKind[] = [
       ...defineIstioKind('networking', 'EnvoyFilter', 'envoyfilters'),
       apiVersion: 'networking.istio.io/v1alpha3',
     },
-    selector: getIstioWorkloadSelector,
+    readSelector: getIstioWorkloadSelector,
     consequence: "the canary's proxies would be configured differently from stable's",
   },
   {
     type: { apiVersion: 'policy.linkerd.io/v1beta3', kind: 'Server', plural: 'servers' },
-    selector: getLinkerdServerSelector,
+    readSelector: getLinkerdServerSelector,
     consequence: 'the canary would have different authorization rules than stable',
   },
 ];
@@ -81,13 +81,13 @@ const MESH_POLICY_PURPOSE = 'detect mesh policies that do not cover the canary';
 const checkMeshPolicyCoverage = (
   context: CheckContext,
   report: ReportFinding,
-  { type, selector, consequence }: MeshPolicyKind,
+  { type, readSelector, consequence }: MeshPolicyKind,
 ): void => {
   const { cache, target } = context;
   const coverageTargets = getCoverageTargets(cache, target);
   if (coverageTargets === null) return;
   const getCoverage = (policy: KubeObject): Coverage => {
-    const podSelector = selector(policy);
+    const podSelector = readSelector(policy);
     if (podSelector === null) return 'neither';
     return computeVersionCoverage((podLabels) => matchesLabelSelector(podSelector, podLabels), coverageTargets.pods);
   };

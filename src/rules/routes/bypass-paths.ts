@@ -192,7 +192,7 @@ const canSplitWithRoutes = (context: RuleContext, object: KubeObject): boolean =
   return (
     name !== null &&
     context.paths.some(
-      (path) => path.router === router && isSameKind(path.type, object) && path.splits(object, { namespace, name }),
+      (path) => path.router === router && isSameKind(path.type, object) && path.canSplit(object, { namespace, name }),
     )
   );
 };

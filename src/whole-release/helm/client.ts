@@ -12,9 +12,9 @@ import { type HelmRelease, parseHelmRelease } from './release.ts';
 export interface HelmClient {
   readonly command: HelmCommand;
   /** Lists the release's revisions, oldest first. The list is empty if the release does not exist. */
-  history(): AsyncHelmResult<readonly HelmRevision[]>;
-  revision(number: number): AsyncHelmResult<HelmRelease>;
-  inputs(): AsyncHelmResult<HelmInputs>;
+  readHistory(): AsyncHelmResult<readonly HelmRevision[]>;
+  readRevision(number: number): AsyncHelmResult<HelmRelease>;
+  readInputs(): AsyncHelmResult<HelmInputs>;
   /**
    * Renders the chart with a server-side dry run, so that `lookup` works. Returns null if the chart's own `crds/` must
    * be installed first.
@@ -35,12 +35,12 @@ export const createHelmClient = (context: HelmContext): HelmClient => {
   const { tools, command, secrets } = context;
   const { release } = command;
   let inputsPromise: AsyncHelmResult<HelmInputs> | null = null;
-  const fetchInputsOnce: HelmClient['inputs'] = () => {
+  const fetchInputsOnce: HelmClient['readInputs'] = () => {
     inputsPromise ??= fetchHelmInputs(context);
     return inputsPromise;
   };
 
-  const readHelmHistory: HelmClient['history'] = async () => {
+  const readHelmHistory: HelmClient['readHistory'] = async () => {
     const result = await runHelm(context, tools, ['history', release, '--output=json']);
     if (result.kind === 'succeeded')
       return ok(asArray(parseHelmJsonOutput(result.stdout)).map(asRecord).map(parseHelmRevision));
@@ -48,7 +48,7 @@ export const createHelmClient = (context: HelmContext): HelmClient => {
     return reportHelmFailure(context, result, `read the history of ${release}`);
   };
 
-  const readHelmRevision: HelmClient['revision'] = async (number) => {
+  const readHelmRevision: HelmClient['readRevision'] = async (number) => {
     const result = await runHelm(context, tools, ['status', release, `--revision=${number}`, '--output=json']);
     if (result.kind !== 'succeeded') return reportHelmFailure(context, result, `read revision ${number} of ${release}`);
     const storedRelease = parseHelmRelease(result.stdout);
@@ -102,9 +102,9 @@ export const createHelmClient = (context: HelmContext): HelmClient => {
 
   return {
     command,
-    history: readHelmHistory,
-    revision: readHelmRevision,
-    inputs: fetchInputsOnce,
+    readHistory: readHelmHistory,
+    readRevision: readHelmRevision,
+    readInputs: fetchInputsOnce,
     render: renderHelmChart,
     upgrade: runHelmUpgrade,
     rollback: runHelmRollback,

@@ -55,7 +55,7 @@ const buildSpecWithChart = (
   { plan, items }: ApplicationPlan,
 ): Spec => {
   if (plan.helm === undefined) return spec;
-  const helm = application.helm(namespace);
+  const helm = application.getHelmClient(namespace);
   const stableKey = toCacheKey(createObjectRef(DEPLOYMENT, namespace, spec.deployment));
   const deployment = items.find(({ ref }) => toCacheKey(ref) === stableKey)?.next;
   const chart: PlannedChart = {

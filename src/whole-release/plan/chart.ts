@@ -49,7 +49,7 @@ const loadRollbackRevision = async (
       createFinding('rollback-no-helm-revision', 'helm', message, 'Release the earlier version with `command: run`'),
     ]);
   }
-  const revision = await application.revision(helm, target.number);
+  const revision = await application.readRevision(helm, target.number);
   if (!revision.ok) return revision;
   const { objects, release } = revision.value;
   return ok({
@@ -106,14 +106,14 @@ export const readDesiredHelmRelease = async (
   helm: HelmClient,
 ): Promise<ResultOrFindings<DesiredRelease>> => {
   const { application, spec, namespace } = planning;
-  const history = await helm.history();
+  const history = await helm.readHistory();
   if (!history.ok) return problem([history.problem]);
   const latestRevision = history.value.at(-1);
   if (latestRevision !== undefined && isRevisionPending(latestRevision))
     return problem([buildPendingRevisionFinding(helm, namespace, latestRevision)]);
   const deployedRevision = history.value.findLast(({ status }) => status === 'deployed');
   const currentRevision =
-    deployedRevision === undefined ? ok(null) : await application.revision(helm, deployedRevision.number);
+    deployedRevision === undefined ? ok(null) : await application.readRevision(helm, deployedRevision.number);
   if (!currentRevision.ok) return currentRevision;
   const installed = currentRevision.value?.objects ?? [];
   const source =
@@ -190,7 +190,7 @@ export const checkServerSideApplyConflicts = async (
   { helm: helmPlan, wasServerSide }: DesiredRelease,
   items: readonly PlannedObject[],
 ): Promise<readonly Finding[]> => {
-  const helm = application.helm(namespace);
+  const helm = application.getHelmClient(namespace);
   if (!helm?.ok || helmPlan?.isServerSide !== true) return [];
   const candidates: ApplyCandidate[] = [];
   for (const { ref, live, desired } of items)

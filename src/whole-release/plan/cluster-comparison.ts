@@ -69,7 +69,7 @@ const toPlannedMigration = (
   index: number,
 ): PlannedMigration => {
   const { object, origin, when, replaces, deleteOn } = source;
-  const helm = application.helm(namespace);
+  const helm = application.getHelmClient(namespace);
   const ttl = isJobKind(ref) ? asCount(asRecord(object['spec'])['ttlSecondsAfterFinished']) : null;
   return {
     ...{ ref, index, when, deleteOn, replaces },

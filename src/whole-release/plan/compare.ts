@@ -70,7 +70,7 @@ export const createObjectLocator = async (
   }: Pick<PlanningContext, 'application' | 'namespace' | 'rolloutId' | 'signal'>,
   objects: readonly KubeObject[],
 ): Promise<ResultOrFindings<ObjectLocator>> => {
-  const servedKinds = await cluster.kinds([...new Set(objects.map(({ apiVersion }) => apiVersion))], signal);
+  const servedKinds = await cluster.listKinds([...new Set(objects.map(({ apiVersion }) => apiVersion))], signal);
   if (servedKinds.kind !== 'ok') return problem([toApiErrorFinding(servedKinds, 'API discovery', cluster.server)]);
   const kinds = [...servedKinds.value, ...listKindsDefinedByCrds(objects)];
   return ok(({ apiVersion, kind, metadata }) => {

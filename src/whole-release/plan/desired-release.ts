@@ -27,7 +27,7 @@ export const loadDesiredRelease = async (
   planning: PlanningContext,
 ): Promise<ResultOrFindings<DesiredRelease | null>> => {
   const { application, spec, namespace, stable } = planning;
-  const helm = application.helm(namespace);
+  const helm = application.getHelmClient(namespace);
   if (helm !== null) return helm.ok ? readDesiredHelmRelease(planning, helm.value) : helm;
   if (spec.command === 'rollback') {
     const record = readReleaseRecord(stable);
@@ -44,7 +44,7 @@ export const loadDesiredRelease = async (
       ),
     ]);
   }
-  const source = await application.source(namespace);
+  const source = await application.loadSource(namespace);
   if (!source.ok) return source;
   if (!spec.application?.apply.length) return buildFollowersRelease(planning, source.value);
   return ok({ ...source.value, via: 'apply', merge: simulateKubectlApply, isLeftOver: isFromUnpromotedRelease });

@@ -58,7 +58,7 @@ const COMMON_CHART_KINDS: readonly NamespacedKind[] = [
  * are left out because a Role cannot grant them.
  */
 const listNamespacedKinds = async (planning: PlanningContext): Promise<readonly NamespacedKind[] | null> => {
-  const source = await planning.application.source(planning.namespace);
+  const source = await planning.application.loadSource(planning.namespace);
   if (!source.ok) return null;
   const objects = [...source.value.objects, ...source.value.migrations.map(({ object }) => object)];
   const locate = await createObjectLocator(planning, objects);
@@ -88,7 +88,7 @@ export const listApplicationPermissions = async (planning: PlanningContext): Pro
   const { application, namespace } = planning;
   if (application.spec === undefined) return [];
   const { followers, prune } = application.spec;
-  const helm = application.helm(namespace);
+  const helm = application.getHelmClient(namespace);
   const waitsForWorkloads = helm?.ok === true && helm.value.command.has('--wait', '--atomic', '--rollback-on-failure');
   const verbs = [...WRITE_VERBS];
   if (waitsForWorkloads) verbs.push('list', 'watch');
@@ -133,7 +133,7 @@ const listHelmPermissions = (
   { rendered }: DesiredRelease,
   refs: readonly ObjectRef[],
 ): readonly Permission[] => {
-  const helm = application.helm(namespace);
+  const helm = application.getHelmClient(namespace);
   if (!helm?.ok) return [];
   const waitsForWorkloads = helm.value.command.has('--wait', '--atomic', '--rollback-on-failure');
   const verbs: string[] = [];

@@ -98,7 +98,7 @@ export const buildCreateConfigCopyTask = (context: TaskContext, { kind, name, co
   const createConfigCopy = async (): Promise<TaskResult> => {
     const revision = context.plan.helm?.revision ?? 0;
     const helm = revision === 0 ? null : findMatchingHelmClient(context);
-    const installed = helm === null ? null : await context.application.revision(helm, revision);
+    const installed = helm === null ? null : await context.application.readRevision(helm, revision);
     const getDesiredObject = await loadDesiredObjectGetter(context, original);
     if (!getDesiredObject.ok) return getDesiredObject.problem;
     const live = await readLiveObject(context, original);

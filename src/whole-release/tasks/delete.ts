@@ -47,7 +47,7 @@ const isTransitivelyOwnedBy = async (
   if (owners.some((owner) => owner.uid === uid)) return true;
   if (owners.length > 0 && depth === MAX_OWNER_DEPTH) return null;
   for (const { apiVersion, kind, name } of owners) {
-    const servedKinds = await cluster.kinds([apiVersion], createApiTimeoutSignal());
+    const servedKinds = await cluster.listKinds([apiVersion], createApiTimeoutSignal());
     const type = servedKinds.kind === 'ok' ? servedKinds.value.find((candidate) => candidate.kind === kind) : undefined;
     if (type === undefined) return null;
     const namespace = type.isNamespaced ? (object.metadata.namespace ?? '') : '';

@@ -89,7 +89,7 @@ const waitForEarlierHelmRun = async (
 };
 
 const loadHelmHistory = async (helm: HelmClient): Promise<TaskInput<readonly HelmRevision[]>> => {
-  const history = await helm.history();
+  const history = await helm.readHistory();
   if (history.ok) return history;
   const { rule, message } = history.problem;
   if (rule === 'program-not-installed') return problem(createTaskFailure('promote-failed', message));
@@ -105,7 +105,7 @@ const loadRevisionContent = async (
   number: number | undefined,
 ): Promise<TaskInput<RevisionContent>> => {
   if (number === undefined) return ok({ objects: [], rollbackHooks: [] });
-  const revision = await context.application.revision(helm, number);
+  const revision = await context.application.readRevision(helm, number);
   return revision.ok ? revision : problem({ kind: 'unreachable', why: revision.problem[0]?.message ?? '' });
 };
 

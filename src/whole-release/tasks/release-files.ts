@@ -30,7 +30,7 @@ export const describeMissingFiles = ({ plan }: Pick<TaskContext, 'plan'>): strin
 
 /** Helm is run only by a job whose own `helm` input names this release. Returns null for any other job. */
 export const findMatchingHelmClient = ({ application, stable, plan }: ReleaseContext): HelmClient | null => {
-  const helm = application.helm(stable.namespace);
+  const helm = application.getHelmClient(stable.namespace);
   return helm?.ok && helm.value.command.release === plan.helm?.release ? helm.value : null;
 };
 
@@ -40,7 +40,7 @@ export const findMatchingReleaseSource = async ({
   plan,
   stable,
 }: ReleaseContext): Promise<ReleaseSource | null> => {
-  const source = await application.source(stable.namespace, plan.helm?.revision === 0);
+  const source = await application.loadSource(stable.namespace, plan.helm?.revision === 0);
   return source.ok && hasSameReleaseDigest(source.value, plan.digest) ? source.value : null;
 };
 
@@ -123,7 +123,7 @@ export const loadReleaseObjects = async (context: TaskContext): Promise<TaskInpu
   }
   const helm = findMatchingHelmClient(context);
   if (helm !== null) {
-    const revision = await context.application.revision(helm, rollbackRevision);
+    const revision = await context.application.readRevision(helm, rollbackRevision);
     if (revision.ok) return ok(revision.value.objects);
   }
   return problem(createTaskFailure('release-incomplete', describeMissingFiles(context)));

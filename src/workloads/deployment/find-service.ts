@@ -106,7 +106,7 @@ const listServicesSelectingStable = (discovery: Discovery, stable: Deployment): 
     (service) => !isCreatedByThisRollout(service, discovery.request) && serviceSelectsLabels(service, stable.labels),
   );
 
-export const listStableServiceNames: Workload['services'] = (cache, request) => {
+export const listStableServiceNames: Workload['listServices'] = (cache, request) => {
   const discovery = readDiscoveryFromCache(cache, request);
   return discovery.stable === null
     ? []

@@ -92,27 +92,27 @@ export const deploymentWorkload: Workload = {
   permissions: DEPLOYMENT_PERMISSIONS,
   discoveryReads: listDiscoveryReads,
   sameNameWorkloads: listSameNameWorkloadRefs,
-  offer: planManifestWrite,
-  services: listStableServiceNames,
+  planManifestWrite,
+  listServices: listStableServiceNames,
   resolve: resolveDeploymentTarget,
   scrapedCopies: buildMetricsServiceCopies,
   isUnchanged: isVersionAlreadyRolledOut,
   runsVersion: hasStableRequestedVersion,
-  reads: listWorkloadReads,
-  plan: planDeploymentStage,
+  listReads: listWorkloadReads,
+  planStage: planDeploymentStage,
   samplePod: (cache, target) =>
     createSamplePod(
       findVersionDeployment(cache, target, target.pair === null ? 'stable' : 'canary') ??
         createEmptyDeployment(target.namespace, target.deployment),
       target,
     ),
-  notes: (cache, target, stage) =>
+  describeKeptChanges: (cache, target, stage) =>
     stage.kind === 'release-autoscaler' ? describeExternalAutoscalerChanges(cache, target) : [],
-  peak: summarizePeakDemand,
-  progress: getDeploymentStageProgress,
+  computePeakResources: summarizePeakDemand,
+  readProgress: getDeploymentStageProgress,
   observe: observeStableAndCanary,
   podsExpression: buildPodsRegexByVersion,
-  podsOf: buildVersionPodListRef,
+  getPodsRef: buildVersionPodListRef,
   cannotUpdate: findStableUpdateBlocker,
   revisionsOfRelease: (cache, target) =>
     listVersionReplicaSets(cache, target, 'stable')
@@ -120,13 +120,13 @@ export const deploymentWorkload: Workload = {
         hasReleasedVersion(withPodTemplate(parseDeployment(replicaSet), readReplicaSetTemplate(replicaSet)), target),
       )
       .map(({ metadata }) => metadata.name),
-  stable: (namespace, name) => createObjectRef(DEPLOYMENT, namespace, name),
-  canary: (target) => getDeploymentRef(target, 'canary'),
-  marked: (target) => {
+  getStableRef: (namespace, name) => createObjectRef(DEPLOYMENT, namespace, name),
+  getCanaryRef: (target) => getDeploymentRef(target, 'canary'),
+  listFencedObjects: (target) => {
     const refs = [getDeploymentRef(target, 'stable')];
     if (target.autoscaler !== null) refs.push(target.autoscaler.ref);
     if (target.pair !== null) refs.push(getDeploymentRef(target, 'canary'));
     return refs;
   },
-  pods: listVersionPods,
+  listPods: listVersionPods,
 };

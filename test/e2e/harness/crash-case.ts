@@ -182,7 +182,7 @@ export const runCrashCase = async (
     const { run, proxy } = await runThroughCrashProxy(context, scene, scenarioWithInputs, site.crash).finally(
       releaseSlot,
     );
-    const crashEvent = proxy.struck();
+    const crashEvent = proxy.getCrash();
     if (crashEvent === undefined) return buildUnreachedResult(site, recovery, run);
     const resolvedSite = resolveCrashSite(site, crashEvent.write);
     const crashed: CrashedRollout = { ...scene, namespace, site: resolvedSite, inputs, killedAt: crashEvent.at };

@@ -43,7 +43,7 @@ export interface CrashProxy {
    * Returns the write at which the crash was triggered, and the time in epoch ms. Undefined if the crash point was not
    * reached.
    */
-  struck(): { readonly write: ProxiedWrite; readonly at: number } | undefined;
+  getCrash(): { readonly write: ProxiedWrite; readonly at: number } | undefined;
   close(): void;
 }
 
@@ -109,7 +109,7 @@ export interface CrashProxyOptions {
    * Called once, at the crash point. The held request continues when this resolves, unless it reports the process as
    * dead.
    */
-  readonly strike: (write: ProxiedWrite) => ProcessFate | Promise<ProcessFate>;
+  readonly crash: (write: ProxiedWrite) => ProcessFate | Promise<ProcessFate>;
 }
 
 interface BufferedRequest {
@@ -175,7 +175,7 @@ const recordWrite = (proxyState: ProxyState, incoming: http.IncomingMessage, bod
  * Starts a proxy in front of the stack's API server that records one process's writes, and interrupts it at the crash
  * point.
  */
-export const startCrashProxy = async ({ certificate, point, strike }: CrashProxyOptions): Promise<CrashProxy> => {
+export const startCrashProxy = async ({ certificate, point, crash }: CrashProxyOptions): Promise<CrashProxy> => {
   const agent = new https.Agent({ keepAlive: true, ca: certificate });
   const proxyState: ProxyState = {
     writes: [],
@@ -186,7 +186,7 @@ export const startCrashProxy = async ({ certificate, point, strike }: CrashProxy
   };
   const triggerCrash = async (write: ProxiedWrite): Promise<ProcessFate> => {
     proxyState.struck = { write, at: Date.now() };
-    const fate = await strike(write);
+    const fate = await crash(write);
     if (fate === 'dead') {
       proxyState.isDead = true;
       server.closeAllConnections();
@@ -222,7 +222,7 @@ export const startCrashProxy = async ({ certificate, point, strike }: CrashProxy
   return {
     url: `http://127.0.0.1:${port}`,
     writes: proxyState.writes,
-    struck: () => proxyState.struck,
+    getCrash: () => proxyState.struck,
     close: () => {
       server.closeAllConnections();
       server.close();

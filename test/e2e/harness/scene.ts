@@ -96,7 +96,7 @@ export const runThroughCrashProxy = async (
   crashAction: CrashAction = killActionProcess,
 ): Promise<ProxiedRun> => {
   const strike = (): ProcessFate | Promise<ProcessFate> => crashAction(action);
-  const proxy = await startCrashProxy({ certificate: context.stack.certificate, point, strike });
+  const proxy = await startCrashProxy({ certificate: context.stack.certificate, point, crash: strike });
   const inputs = buildQuickReleaseInputs(opened, scenario);
   const kubeconfig = opened.shop.kubeconfig.replaceAll(API_URL, proxy.url);
   const action = startAction({ ...inputs, kubeconfig }, context.github.url);

@@ -70,7 +70,7 @@ const runPreviewRelease = async (
   const proxy = await startCrashProxy({
     certificate,
     point: { isAt: isCrashWrite, when: 'after' },
-    strike: () => killActionProcess(action),
+    crash: () => killActionProcess(action),
   });
   const kubeconfig = opened.shop.kubeconfig.replaceAll(API_URL, proxy.url);
   const inputs = {
@@ -169,8 +169,8 @@ const killReleaseAndSweep = async (
     freeSlot();
     context.claims.claim(
       'the action is killed at the crash point',
-      proxy.struck() !== undefined,
-      proxy.struck()?.write.request ?? 'not reached',
+      proxy.getCrash() !== undefined,
+      proxy.getCrash()?.write.request ?? 'not reached',
     );
     await runSweepAndExpectRecovery(scene, crashSite);
     const [users, testers] = await Promise.all([traffic.users.end(), traffic.testers.end()]);

@@ -172,7 +172,7 @@ const runCancelAtWrite = (context: SuiteContext, namespace: string, site: CrashS
     await scene.opened.traffic.end();
     return {
       site,
-      outcome: proxy.struck() === undefined ? 'not reached' : statuses.join(', '),
+      outcome: proxy.getCrash() === undefined ? 'not reached' : statuses.join(', '),
       postMs,
       weight: getCurrentWeight(scene.weights),
       lost: scene.opened.traffic.answers.filter(isLostRequest).length,

@@ -47,7 +47,7 @@ export interface MockWorkflow {
   readonly on?: readonly string[];
   readonly isDisabled?: boolean;
   /** Returns the fields that differ from the default run, which succeeds after a few seconds. */
-  readonly plays?: (run: MockWorkflowRun) => Partial<MockWorkflowRun>;
+  readonly customiseRun?: (run: MockWorkflowRun) => Partial<MockWorkflowRun>;
 }
 
 export interface MockWorkflowRun {

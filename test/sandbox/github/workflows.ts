@@ -132,7 +132,7 @@ const dispatchWorkflow = (request: RouteRequest): GitHubResponse => {
     },
     ...{ queuedMs: 1_000, takesMs: 5_000, waits: 'queued', conclusion: 'success' },
   };
-  state.runs.push({ ...run, ...workflowAtRef.plays?.(run) });
+  state.runs.push({ ...run, ...workflowAtRef.customiseRun?.(run) });
   if (body.return_run_details !== true) return { code: 204, body: null };
   const page = `${url.origin}/${state.repository}/actions/runs/${id}`;
   return { code: 200, body: { workflow_run_id: id, run_url: `${url.origin}/runs/${id}`, html_url: page } };

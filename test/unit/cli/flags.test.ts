@@ -108,7 +108,7 @@ test('the kubeconfig for Helm and kubectl has the selected context and the --as 
   const [terminal, cancelled] = [{ isInteractive: false } as Terminal, new AbortController().signal];
   const parts = { name: '', command: 'plan', workspace: '.', environment: {}, parsed, terminal, cancelled };
   const { connect } = createCliInvocation({ ...parts, flags: readInputsFromFlags(parsed, {}, '.') });
-  const cluster = connect?.({ kubeconfig, context: 'b', environment: {}, userAgent: 'test', proxyFor: () => null });
+  const cluster = connect?.({ kubeconfig, context: 'b', environment: {}, userAgent: 'test', findProxy: () => null });
 
   expect(parseYaml(cluster?.ok === true ? cluster.value.exportKubeconfig() : '')).toMatchObject({
     clusters: [{ cluster: { server: 'https://b.example' } }],

@@ -102,7 +102,7 @@ describe.concurrent('the CLI in a pseudo-terminal', () => {
       const keyPressTimer = setInterval(() => pty.type(CTRL_C), 200);
 
       expect(await pty.exited.finally(() => clearInterval(keyPressTimer))).toBe(130);
-      expect(shop.remains()).not.toEqual([]);
+      expect(shop.listLeftovers()).not.toEqual([]);
       const sweepRun = await laptop.run(['sweep', 'checkout']);
       expect(sweepRun.code, sweepRun.stderr).toBe(0);
       await expectCleanedUp(shop);

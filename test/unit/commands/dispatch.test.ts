@@ -54,7 +54,7 @@ const runReleaseInMemory = async (
     controllers: EXTERNAL_CONTROLLERS,
     clock: createFakeClock(),
     files: createEmptyApplication(cluster, createFakeClock()),
-    storeOf: () => createMockStateStore(),
+    openStateStore: () => createMockStateStore(),
     listOpen: async () => ({ kind: 'ok', value: [] }),
   };
   const { outcome } = await runReleaseCommand(host, adapters, { spec, sourcePermissions: [], sourceNotices: [] });

@@ -42,12 +42,12 @@ const buildReleaseInput = (store: Partial<StateStore>): ReleaseInput => ({
   holder: { id: 'me', runUrl: null },
   workloads: [workloadWithSamplePod],
   store: createMockStateStore(store),
-  storeOf: () => createMockStateStore({}),
+  openStateStore: () => createMockStateStore({}),
   clock: createFakeClock(),
   files: createEmptyApplication(createFakeCluster({ objects: [] }), createFakeClock()),
   cancelled: new AbortController().signal,
   log: () => undefined,
-  locked: () => undefined,
+  onLocked: () => undefined,
   progress: () => undefined,
 });
 
@@ -123,7 +123,7 @@ describe('progress reports', () => {
     });
     const flappingProvider: MetricsProvider = {
       check: async () => ({ findings: [], scrapeIntervalMs: 1_000, paceMs: 5_000 }),
-      history: async () => [],
+      readHistory: async () => [],
       sample: async (queries) =>
         queries.map(({ metric, arm: version }) => {
           sampleCount += 1;

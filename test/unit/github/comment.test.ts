@@ -36,7 +36,7 @@ const startCommentReporter = async (
     now: () => toEpochMs('10:04:39'),
     warn: (text) => warnings.push(text),
     clusterMark: async () => null,
-    met: async () => {},
+    onOtherCluster: async () => {},
   });
   return { server, reporter, warnings };
 };

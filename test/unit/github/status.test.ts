@@ -22,7 +22,7 @@ const createTestStatusReporter = () =>
     now: () => toEpochMs('10:04:39'),
     warn: () => {},
     clusterMark: async () => null,
-    met: async () => {},
+    onOtherCluster: async () => {},
   });
 
 const concludeAndGetState = async (outcome: RunOutcome): Promise<unknown> => {
@@ -56,7 +56,7 @@ describe('the commit status', () => {
       now: () => 0,
       warn: () => {},
       clusterMark: async () => null,
-      met: async () => {},
+      onOtherCluster: async () => {},
     });
 
     await commentReporter.report(buildTestRollout(), []);

@@ -146,7 +146,7 @@ describe('the reply to a comment command', () => {
     const { thread, warnings } = openTestThread(
       buildCommentRunContext(postUserComment(sandbox.github, '/canary abort')),
     );
-    thread.seen();
+    thread.acknowledge();
     await thread.conclude(handedOverOutcome);
 
     expect(listReactions()).toEqual(['eyes', '+1']);
@@ -214,7 +214,7 @@ describe('the reply to a comment command', () => {
     const { thread, warnings } = openTestThread(
       buildCommentRunContext(postUserComment(sandbox.github, '/canary abort')),
     );
-    thread.seen();
+    thread.acknowledge();
     await thread.conclude(buildRejection('command-refused', 'no'));
 
     expect(warnings).toEqual([expect.stringMatching(/comment.*pull-requests: write/)]);
@@ -241,7 +241,7 @@ describe('the reply to a comment command', () => {
     ['a command from a workflow job', () => buildTestRunContext({ event: 'workflow_dispatch' })],
   ] as const)('sends no reaction or reply to %s', async (_, buildContext) => {
     const { thread } = openTestThread(buildContext(sandbox.github));
-    thread.seen();
+    thread.acknowledge();
     await thread.conclude(buildRejection('untrusted-event', 'no'));
 
     expect(sandbox.github.requests).toEqual([]);
@@ -253,7 +253,7 @@ describe('the reply to a comment command', () => {
       'abort',
       null,
     );
-    thread.seen();
+    thread.acknowledge();
     await thread.conclude(handedOverOutcome);
 
     expect([sandbox.github.requests, warnings]).toEqual([[], []]);

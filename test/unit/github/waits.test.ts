@@ -25,7 +25,7 @@ const simulateRequest = (timeouts: GitHubTimeouts, responseDelayMs = Number.POSI
     )
     .then(
       () => {
-        timeouts.answered();
+        timeouts.onResponse();
         return true;
       },
       () => false,
@@ -35,7 +35,7 @@ const simulateRequest = (timeouts: GitHubTimeouts, responseDelayMs = Number.POSI
 const measureBlockedSeconds = async (timeouts: GitHubTimeouts, work: () => Promise<unknown>): Promise<number> => {
   const startedAt = nowInSeconds();
   let endedAt = startedAt;
-  const done = timeouts.during(work).then(() => {
+  const done = timeouts.withShortTimeouts(work).then(() => {
     endedAt = nowInSeconds();
   });
   await vi.advanceTimersByTimeAsync(120_000);

@@ -102,7 +102,7 @@ describe('dispatching a check workflow', () => {
 
 describe('a dispatched workflow run', () => {
   const buildOptionsWithRun = (plays: object): GitHubOptions => ({
-    workflows: [{ file: 'smoke.yml', text: SMOKE_WORKFLOW, plays: () => plays }],
+    workflows: [{ file: 'smoke.yml', text: SMOKE_WORKFLOW, customiseRun: () => plays }],
   });
   const run = { id: 9000, url: '' };
 
@@ -192,7 +192,7 @@ describe('looking up a workflow before dispatch', () => {
 
     expect(await workflows.find('smoke.yml')).toEqual({ kind: 'there', ref: 'next', file, isDisabled: false });
     expect(await workflows.find('old.yml')).toEqual({ kind: 'there', ref: 'main', file, isDisabled: false });
-    expect(await workflows.lack('smoke.yml')).toBeNull();
+    expect(await workflows.explainCannotDispatch('smoke.yml')).toBeNull();
     expect(github.runs).toEqual([]);
   });
 
@@ -222,7 +222,9 @@ describe('looking up a workflow before dispatch', () => {
       lacks: ['actions'],
     });
 
-    expect(await workflows.lack('smoke.yml')).toMatch(/403 \(Resource not accessible by integration\)/);
+    expect(await workflows.explainCannotDispatch('smoke.yml')).toMatch(
+      /403 \(Resource not accessible by integration\)/,
+    );
   });
 });
 

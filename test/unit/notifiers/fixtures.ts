@@ -68,7 +68,7 @@ export const openTestNotifier = (
   const outbox = createNotificationOutbox(target, memos, {
     http,
     signal: new AbortController().signal,
-    complain: warn,
+    reportFailure: warn,
   });
   const notifier = target.open({
     values: NOTIFIER_INPUT_VALUES,

@@ -89,7 +89,7 @@ describe('dry run with an autoscaler', () => {
     const cluster = createFakeCluster({ objects: [...objects, buildSplitRoute(0, {})] });
     const read = await readObjectsIntoCache(
       cluster,
-      [...deploymentWorkload.reads(target, true), SPLIT_ROUTE_REF],
+      [...deploymentWorkload.listReads(target, true), SPLIT_ROUTE_REF],
       createUnabortedSignal(),
     );
     if (read.kind === 'failed') throw new Error(read.what);

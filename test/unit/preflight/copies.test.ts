@@ -39,7 +39,7 @@ const buildPlanWithCopy = (plural = COPY_REF.plural): Plan => {
 /** A workload that creates the target's copied resources unchanged. */
 const copyingWorkload: Workload = {
   ...mockWorkload,
-  plan: (_cache, { companions }, { kind }) =>
+  planStage: (_cache, { companions }, { kind }) =>
     ok(
       kind === 'companions'
         ? companions.map(

@@ -57,7 +57,7 @@ const runDryRun = async (cluster: Cluster, template: KubeObject | null = null) =
   const spec = template === null ? null : (template['spec'] as { template: never }).template;
   const plan = buildSplitRoutePlan({ target: { ...target, template: spec } });
   const refs = [
-    ...deploymentWorkload.reads(plan.target, true),
+    ...deploymentWorkload.listReads(plan.target, true),
     ...deploymentWorkload.discoveryReads(buildCheckoutWorkloadRequest()),
   ];
   const read = await readObjectsIntoCache(cluster, [...refs, SPLIT_ROUTE_REF], createUnabortedSignal());
@@ -117,11 +117,11 @@ describe('a route that keeps its weights in an annotation', () => {
     const target = { ...resolveTargetOrThrow(OBJECTS), routes: [ref] };
     const read = await readObjectsIntoCache(
       cluster,
-      [...deploymentWorkload.reads(target, true), ref],
+      [...deploymentWorkload.listReads(target, true), ref],
       createUnabortedSignal(),
     );
     if (read.kind === 'failed') throw new Error(read.what);
-    const plan = { ...buildSplitRoutePlan(), target, original: skipperRouter.original(read.cache, target) };
+    const plan = { ...buildSplitRoutePlan(), target, original: skipperRouter.recordOriginal(read.cache, target) };
 
     expect(
       await dryRunPlannedWrites(
@@ -170,7 +170,7 @@ describe('listWrittenFields', () => {
     const target = { ...resolveTargetOrThrow(OBJECTS), routes: [SPLIT_ROUTE_REF] };
     const read = await readObjectsIntoCache(
       cluster,
-      [...deploymentWorkload.reads(target, true), SPLIT_ROUTE_REF],
+      [...deploymentWorkload.listReads(target, true), SPLIT_ROUTE_REF],
       createUnabortedSignal(),
     );
     if (read.kind === 'failed') throw new Error(read.what);

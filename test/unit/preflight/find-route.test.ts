@@ -37,7 +37,7 @@ const createFakeRouter = (
   name,
   kinds,
   permissions: kinds.flatMap(buildRoutePermissions),
-  candidates: (objects, service) =>
+  selectRoutes: (objects, service) =>
     objects
       .filter((object) => asRecord(object['spec'])['service'] === service.name)
       .filter(

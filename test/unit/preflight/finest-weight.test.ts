@@ -24,7 +24,7 @@ const cache = readSnapshotIntoCache(
   buildNginxSnapshot(
     buildNginxIngress(buildNginxIngressRef(), [buildNginxRule('shop.example', buildNginxPath('checkout'))]),
   ),
-  nginxRouter.reads(target),
+  nginxRouter.listReads(target),
 );
 const buildIngressClass = (version: string): KubeObject => ({
   apiVersion: 'networking.k8s.io/v1',

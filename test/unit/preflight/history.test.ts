@@ -23,13 +23,13 @@ const TO = Date.parse('2026-03-01T10:00:00Z');
 const FROM = TO - 90 * MINUTE;
 const NEVER_ABORTED = new AbortController().signal;
 
-type History = MetricsProvider['history'];
+type History = MetricsProvider['readHistory'];
 
 /** Creates a metrics provider that implements only `history`. */
 const createHistoryProvider = (history: History): MetricsProvider => ({
   check: () => Promise.reject(new Error('not asked')),
   sample: () => Promise.reject(new Error('not asked')),
-  history,
+  readHistory: history,
 });
 
 /** Builds one point per minute, excluding `from`. */

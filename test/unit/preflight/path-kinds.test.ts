@@ -61,7 +61,7 @@ describe('discoverPathKinds', () => {
     const customRouter: TrafficRouter = {
       ...routerWithUnsplittableKind,
       routesToService: (_object, { name }) => name === 'checkout',
-      candidates: () => [],
+      selectRoutes: () => [],
     };
     const [path] = await discoverPathKinds(
       createDiscoveryCluster({ splits: ['example.com/v1'] }).cluster,
@@ -72,7 +72,7 @@ describe('discoverPathKinds', () => {
 
     expect(path?.routesToService(object, { namespace: 'shop', name: 'checkout' })).toBe(true);
     expect(path?.routesToService(object, { namespace: 'shop', name: 'catalog' })).toBe(false);
-    expect(path?.splits(object, { namespace: 'shop', name: 'checkout' })).toBe(false);
+    expect(path?.canSplit(object, { namespace: 'shop', name: 'checkout' })).toBe(false);
   });
 
   test('adds an optional list permission for each served route kind', async () => {

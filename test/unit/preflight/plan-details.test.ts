@@ -22,7 +22,7 @@ const createOneChunkProvider = (
   const source: MetricsProvider = {
     check: () => Promise.reject(new Error('not asked')),
     sample: () => Promise.reject(new Error('not asked')),
-    history: async (queries, from, to) => {
+    readHistory: async (queries, from, to) => {
       historyCalls.push([queries, from, to]);
       return historyCalls.length === 1 ? samples : [];
     },

@@ -101,8 +101,8 @@ describe('a Deployment that does not exist', () => {
 describe('the cache that cluster checks receive', () => {
   const cacheProbe: ClusterCheck = {
     name: 'looking',
-    reads: () => [],
-    optional: () => [NODE_LIST_REF],
+    listReads: () => [],
+    listOptionalReads: () => [NODE_LIST_REF],
     permissions: [],
     find: (_context, cache) => [
       buildFinding(getCachedObject(cache, SAMPLE_POD_REF) === null ? 'no pod' : 'a pod as it was admitted'),

@@ -28,7 +28,7 @@ const otherRouter: TrafficRouter = {
   name: 'other',
   kinds: [{ apiVersion: 'other.example/v1', kind: 'Other', plural: 'others', aliases: ['other'], versions: ['v1'] }],
   permissions: [buildPermission('other.example', 'others', ['get', 'list', 'patch'])],
-  candidates: () => [],
+  selectRoutes: () => [],
 };
 
 /** Runs the pre-flight checks with credentials that lack one permission, such as `splits patch`. */
@@ -54,7 +54,7 @@ const runPreflightWithRbac = async (
     steps: [{ weight: 500, intervalMs: 60_000, approval: false }],
     timeoutMs: 3_600_000,
   });
-  const routers = [{ ...splitRouter, candidates: () => [{ ...SPLIT_REF }] }, otherRouter];
+  const routers = [{ ...splitRouter, selectRoutes: () => [{ ...SPLIT_REF }] }, otherRouter];
   const result = await runPreflight(buildPreflightInput(cluster, { spec, routers }));
   return { result, asked: reviews.map(({ resource, verb }) => `${resource} ${verb}`), cluster };
 };

@@ -61,7 +61,7 @@ describe('pre-flight findings about the route', () => {
     const cluster = createFakeCluster({
       objects: [buildSplitRoute(0, {}), buildServiceSelectingApp('checkout', 'checkout')],
     });
-    const router = { ...mockSplitRouter, plan: () => problem('the route has no room for the canary') };
+    const router = { ...mockSplitRouter, planTraffic: () => problem('the route has no room for the canary') };
     const result = await runPreflight(buildPreflightInput(cluster, { routers: [router] }));
 
     expectRejectedByRule(result, 'route-write-impossible');

@@ -23,7 +23,7 @@ const RULE_CONTEXT: RuleContext = { spec: buildTestSpec(), target: PLAN.target, 
 /** Reports one finding for each cached Guard, with its API version as the message. */
 const guardCheck: ClusterCheck = {
   name: 'guards',
-  reads: () => [createListRef(GUARD_KIND, 'shop')],
+  listReads: () => [createListRef(GUARD_KIND, 'shop')],
   permissions: [],
   find: (_context, cache) =>
     getCachedList(cache, createListRef(GUARD_KIND, 'shop')).map(({ apiVersion, metadata }) =>

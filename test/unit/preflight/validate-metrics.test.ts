@@ -60,7 +60,7 @@ const createFakeProvider = ({
 }: ProviderSetup): MetricsProvider => ({
   check: async () => ({ findings: found, notices, scrapeIntervalMs: 1_000, paceMs: 5_000 }),
   sample: async (queries) => (now === undefined || queries.length === 0 ? [] : [now]),
-  history: async (queries, from, to) => {
+  readHistory: async (queries, from, to) => {
     asked.push([...queries]);
     expect(to - from).toBeLessThanOrEqual(CALIBRATION_HISTORY_MS);
     return history;

@@ -6,7 +6,7 @@ import { buildTestSpec } from '../../fakes/spec.ts';
 test('rejects a check workflow if GitHub is unreachable and the branch to run it on is unknown', async () => {
   const workflows: Workflows = {
     find: async () => ({ kind: 'unknown', why: 'GitHub was not reached (ECONNREFUSED)', ref: null }),
-    lack: async () => null,
+    explainCannotDispatch: async () => null,
     needsRunName: false,
     start: async () => ({ kind: 'cancelled' }),
     poll: async () => ({ kind: 'cancelled' }),

@@ -23,7 +23,7 @@ const buildWorkflowWithInputs = (...names: readonly string[]): WorkflowFile => (
 
 const createFakeWorkflows = (lookupResult: WorkflowLookupResult, changes: Partial<Workflows> = {}): Workflows => ({
   find: async () => lookupResult,
-  lack: async () => null,
+  explainCannotDispatch: async () => null,
   needsRunName: false,
   start: async () => ({ kind: 'cancelled' }),
   poll: async () => ({ kind: 'cancelled' }),
@@ -78,7 +78,9 @@ describe('an unusable check workflow', () => {
     ['workflow-no-token', null, '`github-token`'],
     [
       'workflow-permission',
-      createFakeWorkflows(buildFoundWorkflow(buildWorkflowWithInputs()), { lack: async () => 'GitHub answered 403' }),
+      createFakeWorkflows(buildFoundWorkflow(buildWorkflowWithInputs()), {
+        explainCannotDispatch: async () => 'GitHub answered 403',
+      }),
       '403',
     ],
     ['workflow-missing', createFakeWorkflows({ kind: 'missing', others: ['smoke-tests.yml'] }), '`smoke-tests.yml`'],

@@ -16,7 +16,7 @@ const checkout = { name: 'checkout', port: 80 };
 /** Lists the versions whose selector matches a series with this Traefik service name. */
 const listMatchingVersions = (service: string, ...routes: readonly KubeObject[]): readonly string[] =>
   ['stable', 'canary'].filter((arm) => {
-    const [variant] = traefikPreset.variantsOf?.(routes, target) ?? [];
+    const [variant] = traefikPreset.listRouteVariants?.(routes, target) ?? [];
     const selector = bindPlaceholders(variant?.requests ?? '', {
       namespace: 'shop',
       deployment: '',
@@ -61,6 +61,9 @@ test.each([
 
 test('adds no Traefik selector variants for a TraefikService or an IngressRoute without rules', () => {
   expect(
-    traefikPreset.variantsOf?.([{ ...buildIngressRoute(), kind: 'TraefikService' }, buildIngressRoute()], target),
+    traefikPreset.listRouteVariants?.(
+      [{ ...buildIngressRoute(), kind: 'TraefikService' }, buildIngressRoute()],
+      target,
+    ),
   ).toEqual([]);
 });

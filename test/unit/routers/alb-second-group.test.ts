@@ -144,7 +144,7 @@ describe('ALB settings that apply only while an action has one target group', ()
 
   test('lists the copied auth annotations among the fields that the rollout writes', () => {
     const [fields] = Object.values(
-      albRouter.fields(
+      albRouter.listWrittenFields(
         driver.read(buildAlbSnapshot(buildIngressWithAction(STABLE_ONLY_ACTION), {}, buildAuthAnnotations())),
         target,
       ),
@@ -220,7 +220,7 @@ describe('ALB settings that apply only while an action has one target group', ()
       ...buildAlbSnapshot(buildIngressWithAction(STABLE_ONLY_ACTION), {}, buildAuthAnnotations()),
     ]).set(toCacheKey(buildIngressRef()), getSnapshotObject(world, buildIngressRef()));
 
-    expect(albRouter.plan(driver.read(changed), target, toWeightOnlyTraffic(0), guard, original)).toMatchObject({
+    expect(albRouter.planTraffic(driver.read(changed), target, toWeightOnlyTraffic(0), guard, original)).toMatchObject({
       ok: false,
       problem: expect.stringMatching(/Ingress shop\/checkout: a second target group would change the authentication/),
     });

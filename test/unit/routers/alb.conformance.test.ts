@@ -289,7 +289,7 @@ const listControllerErrors = (object: KubeObject): readonly string[] =>
     }));
     return [
       ...(getFieldIgnoringCase(action, 'type') === undefined ? ['an action needs a type'] : []),
-      ...listWeightViolations(groups, { most: 999, entries: MAX_TARGET_GROUPS, isRequired: true }),
+      ...listWeightViolations(groups, { maxWeight: 999, entries: MAX_TARGET_GROUPS, isRequired: true }),
       ...groups
         .filter(({ service, port, arn }) => (service === undefined) === (arn === undefined) || !(arn ?? port))
         .map(() => 'a target group needs a Service with its port, or an ARN'),

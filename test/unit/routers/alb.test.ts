@@ -293,7 +293,7 @@ describe('an action annotation that becomes invalid JSON during the rollout', ()
 
 describe('ALB route auto-detection', () => {
   const listCandidateNames = (...objects: readonly KubeObject[]): readonly string[] =>
-    albRouter.candidates(objects, { namespace: 'shop', name: 'checkout' }).map(({ name }) => name);
+    albRouter.selectRoutes(objects, { namespace: 'shop', name: 'checkout' }).map(({ name }) => name);
   const buildIngressWithSpec = (spec: Readonly<Record<string, unknown>>): KubeObject =>
     buildIngressWithRules([{ paths: [buildIngressPath('checkout')] }], spec);
 

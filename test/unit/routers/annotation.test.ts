@@ -44,21 +44,21 @@ const buildTargetGroupJson = (weight: string, extraFields = ''): string =>
 const runRouterMethods = (router: TrafficRouter, object: KubeObject, saved?: Json): string => {
   const cache = readSnapshotIntoCache(
     createClusterSnapshot([{ ref: buildIngressRef(), object }]),
-    router.reads(target),
+    router.listReads(target),
   );
-  const original = saved ?? router.original(cache, target);
+  const original = saved ?? router.recordOriginal(cache, target);
   return JSON.stringify([
     router.check(cache, target),
     router.check(cache, target, original),
-    router.candidates([object], { namespace: 'shop', name: 'checkout' }),
-    router.current(cache, target, original),
-    [0, 500, 10_000].map((weight) => router.plan(cache, target, toWeightOnlyTraffic(weight), guard, original)),
+    router.selectRoutes([object], { namespace: 'shop', name: 'checkout' }),
+    router.readTraffic(cache, target, original),
+    [0, 500, 10_000].map((weight) => router.planTraffic(cache, target, toWeightOnlyTraffic(weight), guard, original)),
     router.planRollback(cache, target, guard, original),
     router.planDeferredRollback(cache, target, guard),
     router.restore(cache, target, original, guard),
     router.listUnreadableRoutes?.(cache, target),
     router.verify(cache, target, toWeightOnlyTraffic(500), original),
-    router.fields(cache, target),
+    router.listWrittenFields(cache, target),
   ]);
 };
 
@@ -72,13 +72,13 @@ describe('malformed weight annotations of ALB and Skipper', () => {
     ] as const) {
       const cache = readSnapshotIntoCache(
         createClusterSnapshot([{ ref: buildIngressRef(), object }]),
-        router.reads(target),
+        router.listReads(target),
       );
 
       expect(router.check(cache, target)).toMatchObject([{ severity: 'error', code: 'route-unsupported' }]);
-      expect(router.plan(cache, target, toWeightOnlyTraffic(500), guard, router.original(cache, target)).ok).toBe(
-        false,
-      );
+      expect(
+        router.planTraffic(cache, target, toWeightOnlyTraffic(500), guard, router.recordOriginal(cache, target)).ok,
+      ).toBe(false);
       expect(router.planRollback(cache, target, guard, {})).toEqual([]);
     }
   });

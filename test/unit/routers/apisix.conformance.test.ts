@@ -250,7 +250,9 @@ const buildFixture = (title: string, http: readonly unknown[], condition = 'Acce
   // The CRD requires an integer weight: github.com/argoproj/argo-rollouts 1.9.1, test/e2e/crds/apisix.yaml.
   faults: (object) =>
     getHttpRules(object).flatMap(({ backends, upstreams }) =>
-      [backends, upstreams].flatMap((list) => listWeightViolations(asArray(list), { most: Number.MAX_SAFE_INTEGER })),
+      [backends, upstreams].flatMap((list) =>
+        listWeightViolations(asArray(list), { maxWeight: Number.MAX_SAFE_INTEGER }),
+      ),
     ),
   settle: (snapshot) => mapSnapshotObjects(snapshot, (object) => withStatusCondition(object, {}, condition)),
   refuse: {

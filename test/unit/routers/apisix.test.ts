@@ -170,7 +170,7 @@ describe('APISIX pre-flight findings', () => {
   test('does not auto-detect an ApisixRoute in another namespace', () => {
     const other = { ...buildApisixRoute(), metadata: { ...buildApisixRoute().metadata, namespace: 'edge' } };
 
-    expect(apisixRouter.candidates([other, buildApisixRoute()], { namespace: 'shop', name: 'checkout' })).toEqual([
+    expect(apisixRouter.selectRoutes([other, buildApisixRoute()], { namespace: 'shop', name: 'checkout' })).toEqual([
       ref,
     ]);
   });

@@ -18,7 +18,7 @@ const buildCache = (weightedTargets: readonly object[], status: object = ACTIVE_
     spec: { routes: [{ [protocol]: { action: { weightedTargets } } }] },
     status,
   } as KubeObject;
-  return readSnapshotIntoCache(createClusterSnapshot([{ ref, object }]), appMeshRouter.reads(target));
+  return readSnapshotIntoCache(createClusterSnapshot([{ ref, object }]), appMeshRouter.listReads(target));
 };
 const runCheck = (weightedTargets: readonly object[], status?: object) =>
   appMeshRouter.check(buildCache(weightedTargets, status), target);
@@ -84,7 +84,7 @@ describe('App Mesh', () => {
   test('identifies the written weighted targets by their VirtualNode names', () => {
     const cache = buildCache([{ virtualNodeRef: { name: 'checkout' }, weight: 1 }]);
 
-    expect(Object.values(appMeshRouter.fields(cache, target))).toEqual([
+    expect(Object.values(appMeshRouter.listWrittenFields(cache, target))).toEqual([
       [
         'spec.routes[0].httpRoute.action.weightedTargets[virtualNodeRef.name=checkout-canary]',
         'spec.routes[0].httpRoute.action.weightedTargets[virtualNodeRef.name=checkout].weight',

@@ -38,17 +38,23 @@ export const buildClaimedRouteSnapshot = (rules: readonly unknown[]): ClusterSna
     buildAcceptedRoutesSnapshot({ ref: checkoutRouteRef, object: buildGatewayRoute(checkoutRouteRef, rules) }),
   );
 export const readGatewayCache = (snapshot: ClusterSnapshot, rolloutTarget: Target = gatewayTarget) =>
-  readSnapshotIntoCache(snapshot, gatewayApiRouter.reads(rolloutTarget));
+  readSnapshotIntoCache(snapshot, gatewayApiRouter.listReads(rolloutTarget));
 export const planGatewayWeight = (
   snapshot: ClusterSnapshot,
   weight: number,
-  original = gatewayApiRouter.original(readGatewayCache(snapshot), gatewayTarget),
+  original = gatewayApiRouter.recordOriginal(readGatewayCache(snapshot), gatewayTarget),
 ) =>
-  gatewayApiRouter.plan(readGatewayCache(snapshot), gatewayTarget, toWeightOnlyTraffic(weight), gatewayGuard, original);
+  gatewayApiRouter.planTraffic(
+    readGatewayCache(snapshot),
+    gatewayTarget,
+    toWeightOnlyTraffic(weight),
+    gatewayGuard,
+    original,
+  );
 export const planGatewayRequests = (
   snapshot: ClusterSnapshot,
   weight: number,
-  original = gatewayApiRouter.original(readGatewayCache(snapshot), gatewayTarget),
+  original = gatewayApiRouter.recordOriginal(readGatewayCache(snapshot), gatewayTarget),
 ) => {
   const result = planGatewayWeight(snapshot, weight, original);
   if (!result.ok) throw new Error(result.problem);
@@ -57,7 +63,7 @@ export const planGatewayRequests = (
 export const setGatewayWeight = (
   snapshot: ClusterSnapshot,
   weight: number,
-  original = gatewayApiRouter.original(readGatewayCache(snapshot), gatewayTarget),
+  original = gatewayApiRouter.recordOriginal(readGatewayCache(snapshot), gatewayTarget),
 ): ClusterSnapshot => applyRequestsOrThrow(snapshot, planGatewayRequests(snapshot, weight, original));
 export const getClaimedRouteBackends = (snapshot: ClusterSnapshot, ruleIndex = 0) =>
   getRuleBackendRefs(getGatewayRouteRules(getSnapshotObject(snapshot, checkoutRouteRef))[ruleIndex]);

@@ -19,7 +19,10 @@ const runCheck = (splits: unknown, options: Parameters<typeof buildServiceSplitt
   });
   return consulRouter
     .check(
-      readSnapshotIntoCache(buildSplittersSnapshot(buildServiceSplitter(splits, options)), consulRouter.reads(target)),
+      readSnapshotIntoCache(
+        buildSplittersSnapshot(buildServiceSplitter(splits, options)),
+        consulRouter.listReads(target),
+      ),
       target,
     )
     .map(formatRouteFindingLine);
@@ -62,7 +65,7 @@ describe("weight verification by Consul's Synced condition", () => {
       withSyncedCondition(buildServiceSplitter(stableOnlySplits), status, reason, message),
     );
     return consulRouter.verify(
-      readSnapshotIntoCache(snapshot, consulRouter.reads(target)),
+      readSnapshotIntoCache(snapshot, consulRouter.listReads(target)),
       target,
       toWeightOnlyTraffic(0),
     );

@@ -254,7 +254,7 @@ const buildFixture = (title: string, routes: readonly unknown[], changes: object
   // (Service.Weight).
   faults: (object) =>
     listRoutesAndTcpProxy(object).flatMap((route) =>
-      listWeightViolations(getServices(route), { most: Number.MAX_SAFE_INTEGER }),
+      listWeightViolations(getServices(route), { maxWeight: Number.MAX_SAFE_INTEGER }),
     ),
   settle: (snapshot) => mapSnapshotObjects(snapshot, (object) => withValidStatus(object)),
   refuse: {

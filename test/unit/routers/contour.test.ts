@@ -92,7 +92,7 @@ describe('HTTPProxy weights', () => {
       routes: [{ services: [buildServiceEntry('a'), { ...buildServiceEntry('checkout'), mirror: true }] }],
     });
 
-    expect(contourRouter.candidates([...snapshot.values()], { namespace: 'shop', name: 'checkout' })).toEqual([]);
+    expect(contourRouter.selectRoutes([...snapshot.values()], { namespace: 'shop', name: 'checkout' })).toEqual([]);
   });
 });
 
@@ -182,6 +182,6 @@ describe('Contour pre-flight findings', () => {
       { routes: [{ services: [buildServiceEntry('checkout')] }] },
     );
 
-    expect(contourRouter.candidates([other], { namespace: 'shop', name: 'checkout' })).toEqual([]);
+    expect(contourRouter.selectRoutes([other], { namespace: 'shop', name: 'checkout' })).toEqual([]);
   });
 });

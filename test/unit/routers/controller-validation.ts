@@ -7,7 +7,7 @@ import { asArray, asRecord } from '../../../src/util/shape.ts';
 /** A controller's constraints on the weights in one list of backends. */
 export interface WeightConstraints {
   /** The maximum weight. Weights must be non-negative integers. */
-  readonly most: number;
+  readonly maxWeight: number;
   /** The maximum number of backends in one list. Unlimited if unset. */
   readonly entries?: number;
   /** True if every backend needs a weight when the list has several. */
@@ -22,7 +22,7 @@ const isValidWeight = (weight: unknown, maxWeight: number): boolean =>
 /** Lists the constraints that a list of backends violates. Each backend's weight is read from its `weight` field. */
 export const listWeightViolations = (
   backends: readonly unknown[],
-  { most, entries = Number.POSITIVE_INFINITY, isRequired = false, isPositive = false }: WeightConstraints,
+  { maxWeight, entries = Number.POSITIVE_INFINITY, isRequired = false, isPositive = false }: WeightConstraints,
 ): readonly string[] => {
   const weights = backends.map((entry) => asRecord(entry)['weight']);
   const explicitWeights = weights.filter((weight) => weight !== undefined);
@@ -30,8 +30,8 @@ export const listWeightViolations = (
   const areAllWeightsZero = isPositive && backends.length > 1 && explicitWeights.every((weight) => weight === 0);
   return [
     ...explicitWeights
-      .filter((weight) => !isValidWeight(weight, most))
-      .map((weight) => `the weight ${JSON.stringify(weight)} is no whole number from 0 to ${most}`),
+      .filter((weight) => !isValidWeight(weight, maxWeight))
+      .map((weight) => `the weight ${JSON.stringify(weight)} is no whole number from 0 to ${maxWeight}`),
     ...(backends.length > entries ? [`${backends.length} backends are more than ${entries}`] : []),
     ...(isWeightMissing ? ['one of several backends has no weight'] : []),
     ...(areAllWeightsZero ? ['none of several backends has a weight above 0'] : []),

@@ -134,7 +134,7 @@ const buildFixture = (title: string, ref: ObjectRef, snapshot: RouterFixture['wo
   weights,
   // The weight limit is from github.com/emissary-ingress/emissary/v3 3.9.1, python/ambassador/ir/irbasemappinggroup.py
   // (normalize_weights_in_mappings).
-  faults: (object) => listWeightViolations([object['spec']], { most: 100 }),
+  faults: (object) => listWeightViolations([object['spec']], { maxWeight: 100 }),
   settle: (unchanged) => unchanged,
   refuse: null,
   splits: readMappingSplits,

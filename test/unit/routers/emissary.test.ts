@@ -102,7 +102,7 @@ describe('Emissary pre-flight findings', () => {
     const snapshot = buildMappingsSnapshot(buildMapping(buildMappingRef(), spec));
 
     expect(listFindings(snapshot, 'error').join()).toMatch(/route-no-stable-backend .*Service checkout/);
-    expect(emissaryRouter.candidates([...snapshot.values()], { namespace: 'shop', name: 'checkout' })).toEqual([]);
+    expect(emissaryRouter.selectRoutes([...snapshot.values()], { namespace: 'shop', name: 'checkout' })).toEqual([]);
   });
 
   test.each([

@@ -66,8 +66,10 @@ describe('a weight patch on an F5 VirtualServer', () => {
   });
 
   test('lists the fields that it writes, before and after the route is split', () => {
-    const [fields] = Object.values(f5Router.fields(driver.read(world), target));
-    const [fieldsAfterSplit] = Object.values(f5Router.fields(driver.read(driver.set(world, 1000, original)), target));
+    const [fields] = Object.values(f5Router.listWrittenFields(driver.read(world), target));
+    const [fieldsAfterSplit] = Object.values(
+      f5Router.listWrittenFields(driver.read(driver.set(world, 1000, original)), target),
+    );
 
     expect(fields).toEqual(['spec.routes[0].action', 'spec.routes[0].splits', 'spec.upstreams[main-canary]']);
     expect(fieldsAfterSplit).toEqual([
@@ -78,7 +80,7 @@ describe('a weight patch on an F5 VirtualServer', () => {
   });
 
   test('rejects a weight that is not a whole percentage', () => {
-    expect(f5Router.plan(driver.read(world), target, toWeightOnlyTraffic(250), guard, original)).toMatchObject({
+    expect(f5Router.planTraffic(driver.read(world), target, toWeightOnlyTraffic(250), guard, original)).toMatchObject({
       ok: false,
     });
   });
@@ -135,10 +137,12 @@ describe('a VirtualServer that is edited during the rollout', () => {
       ]),
     );
 
-    expect(f5Router.plan(driver.read(edited), target, toWeightOnlyTraffic(2000), guard, original)).toMatchObject({
-      ok: false,
-      problem: expect.stringContaining('now has other weighted backends'),
-    });
+    expect(f5Router.planTraffic(driver.read(edited), target, toWeightOnlyTraffic(2000), guard, original)).toMatchObject(
+      {
+        ok: false,
+        problem: expect.stringContaining('now has other weighted backends'),
+      },
+    );
     for (const result of runRollbackAndRestore(edited)) expect(listControllerErrors(result)).toEqual([]);
     expect(getRoute(driver.restore(edited, original))).toEqual({
       path: '/',

@@ -272,7 +272,7 @@ const commonFixtureFields = {
   // httproute_types.go (backendRefs).
   faults: (route: KubeObject) =>
     getGatewayRouteRules(route).flatMap((rule) =>
-      listWeightViolations(getRuleBackendRefs(rule), { most: 1_000_000, entries: 16 }),
+      listWeightViolations(getRuleBackendRefs(rule), { maxWeight: 1_000_000, entries: 16 }),
     ),
   settle: (snapshot: ClusterSnapshot) => mapGatewayRoutes(snapshot, (route) => withAcceptedParents(route)),
   refuse: {

@@ -101,7 +101,7 @@ describe('Gateway API implementation profiles', () => {
 describe.each(ALL_PROFILES)('the gateway profile $name', (profile) => {
   const name = getControllerName(profile);
   const start = withRouteFencingTokens(buildSnapshot(name, SINGLE_BACKEND_RULES));
-  const original = gatewayApiRouter.original(readGatewayCache(start), target);
+  const original = gatewayApiRouter.recordOriginal(readGatewayCache(start), target);
   const written = setGatewayWeight(start, 500, original);
   const verify = (edit: (route: KubeObject) => KubeObject) =>
     gatewayApiRouter.verify(
@@ -163,9 +163,15 @@ describe('limits of individual Gateway API implementations', () => {
 
   test('splits a shared rule in whole percentages on AWS, whose maximum weight is 999, and warns', () => {
     const snapshot = withRouteFencingTokens(buildSnapshot('gateway.k8s.aws/alb', buildSharedRule(1, 2)));
-    const original = gatewayApiRouter.original(readGatewayCache(snapshot), target);
+    const original = gatewayApiRouter.recordOriginal(readGatewayCache(snapshot), target);
     const plan = (weight: number) =>
-      gatewayApiRouter.plan(readGatewayCache(snapshot), target, toWeightOnlyTraffic(weight), gatewayGuard, original);
+      gatewayApiRouter.planTraffic(
+        readGatewayCache(snapshot),
+        target,
+        toWeightOnlyTraffic(weight),
+        gatewayGuard,
+        original,
+      );
 
     expect(readWeights(setGatewayWeight(snapshot, 500, original))).toEqual([95, 5, 200]);
     expect(plan(550)).toEqual({ ok: false, problem: expect.stringContaining('only whole percentages') });
@@ -180,7 +186,7 @@ describe('limits of individual Gateway API implementations', () => {
     const snapshot = withRouteFencingTokens(buildSnapshot('gateway.k8s.aws/alb', SINGLE_BACKEND_RULES));
 
     expect(
-      readWeights(setGatewayWeight(snapshot, 10, gatewayApiRouter.original(readGatewayCache(snapshot), target))),
+      readWeights(setGatewayWeight(snapshot, 10, gatewayApiRouter.recordOriginal(readGatewayCache(snapshot), target))),
     ).toEqual([999, 1]);
   });
 
@@ -336,7 +342,7 @@ describe('Gateway API route kinds', () => {
     const service = { namespace: 'shop', name: 'checkout' };
     const objects = [buildGatewayRoute(ref, SINGLE_BACKEND_RULES), buildGatewayRoute(linkerdRef, SINGLE_BACKEND_RULES)];
 
-    expect(gatewayApiRouter.candidates(objects, service).map(toCacheKey)).toEqual([
+    expect(gatewayApiRouter.selectRoutes(objects, service).map(toCacheKey)).toEqual([
       toCacheKey(ref),
       toCacheKey(linkerdRef),
     ]);

@@ -23,7 +23,7 @@ import {
 
 describe("weight verification by an HTTPRoute's parent statuses", () => {
   const start = buildClaimedRouteSnapshot(SINGLE_BACKEND_RULES);
-  const original = gatewayApiRouter.original(readGatewayCache(start), gatewayTarget);
+  const original = gatewayApiRouter.recordOriginal(readGatewayCache(start), gatewayTarget);
   const written = setGatewayWeight(start, 1000, original);
   const verify = (edit: (route: KubeObject) => KubeObject) =>
     gatewayApiRouter.verify(
@@ -203,7 +203,7 @@ describe("weight verification by an HTTPRoute's parent statuses", () => {
 describe('Gateway API route detection and findings', () => {
   const service = { namespace: 'shop', name: 'checkout' };
   const listCandidateKeys = (...objects: readonly KubeObject[]) =>
-    gatewayApiRouter.candidates(objects, service).map(toCacheKey);
+    gatewayApiRouter.selectRoutes(objects, service).map(toCacheKey);
 
   test('detects every route with a rule that routes to the Service', () => {
     const grpc = buildGrpcRouteRef('rpc');
@@ -256,7 +256,7 @@ describe('Gateway API route detection and findings', () => {
       { backendRefs: [{ name: 'checkout' }, { name: 'b' }] },
     ]);
 
-    expect(gatewayApiRouter.fields(readGatewayCache(snapshot), gatewayTarget)).toEqual({
+    expect(gatewayApiRouter.listWrittenFields(readGatewayCache(snapshot), gatewayTarget)).toEqual({
       [toCacheKey(checkoutRouteRef)]: [
         'spec.rules[0].backendRefs[checkout-canary]',
         'spec.rules[0].backendRefs[checkout].weight',

@@ -27,7 +27,7 @@ describe('a weight patch on an HTTPRoute', () => {
     const [request] = planGatewayRequests(
       ready,
       1000,
-      gatewayApiRouter.original(readGatewayCache(snapshot), gatewayTarget),
+      gatewayApiRouter.recordOriginal(readGatewayCache(snapshot), gatewayTarget),
     );
 
     expect(request === undefined ? [] : listPatchOperations(request)).toEqual([
@@ -106,7 +106,7 @@ describe('a weight patch on an HTTPRoute', () => {
 
   test('restores an omitted weight only once, although the API server defaults it to 1', () => {
     const snapshot = buildClaimedRouteSnapshot([{ backendRefs: [{ name: 'checkout' }, { name: 'b', weight: 3 }] }]);
-    const original = gatewayApiRouter.original(readGatewayCache(snapshot), gatewayTarget);
+    const original = gatewayApiRouter.recordOriginal(readGatewayCache(snapshot), gatewayTarget);
     const canary = applyRequestsOrThrow(
       snapshot,
       planGatewayRequests(snapshot, 1000, original),
@@ -126,9 +126,9 @@ describe('a weight patch on an HTTPRoute', () => {
 
 describe('an HTTPRoute that is edited during the rollout', () => {
   const start = buildClaimedRouteSnapshot(SINGLE_BACKEND_RULES);
-  const original = gatewayApiRouter.original(readGatewayCache(start), gatewayTarget);
+  const original = gatewayApiRouter.recordOriginal(readGatewayCache(start), gatewayTarget);
   const readCurrentTraffic = (snapshot: ClusterSnapshot) =>
-    gatewayApiRouter.current(readGatewayCache(snapshot), gatewayTarget, original);
+    gatewayApiRouter.readTraffic(readGatewayCache(snapshot), gatewayTarget, original);
 
   test('leaves a rule that was added during the rollout on stable, and warns about it', () => {
     const edited = editClaimedRouteRules(setGatewayWeight(start, 1000, original), (rules) =>
@@ -200,18 +200,18 @@ describe('an HTTPRoute that is edited during the rollout', () => {
       ...SINGLE_BACKEND_RULES,
       { matches: [{ path: { value: '/b' } }], backendRefs: [{ name: 'checkout', port: 80 }] },
     ]);
-    const savedOriginal = gatewayApiRouter.original(readGatewayCache(twoRuleRoute), gatewayTarget);
+    const savedOriginal = gatewayApiRouter.recordOriginal(readGatewayCache(twoRuleRoute), gatewayTarget);
     const edited = editClaimedRouteRules(setGatewayWeight(twoRuleRoute, 1000, savedOriginal), (rules) => {
       rules[1] = { matches: [{ path: { value: '/b' } }], backendRefs: [{ name: 'checkout', port: 80 }] };
     });
 
-    expect(gatewayApiRouter.current(readGatewayCache(edited), gatewayTarget, savedOriginal)).toMatchObject({
+    expect(gatewayApiRouter.readTraffic(readGatewayCache(edited), gatewayTarget, savedOriginal)).toMatchObject({
       ok: false,
       problem:
         'HTTPRoute shop/checkout spec.rules[0] has 10%, HTTPRoute shop/checkout spec.rules[1] has no canary backend',
     });
     expect(
-      gatewayApiRouter.current(
+      gatewayApiRouter.readTraffic(
         readGatewayCache(setGatewayWeight(edited, 1000, savedOriginal)),
         gatewayTarget,
         savedOriginal,
@@ -243,7 +243,7 @@ describe('an HTTPRoute that is edited during the rollout', () => {
 
   test('a rollback turns a lone canary backend with weight 0 into stable with weight 1', () => {
     const start = buildClaimedRouteSnapshot([{ backendRefs: [{ name: 'checkout', port: 80, weight: 5 }] }]);
-    const original = gatewayApiRouter.original(readGatewayCache(start), gatewayTarget);
+    const original = gatewayApiRouter.recordOriginal(readGatewayCache(start), gatewayTarget);
     const edited = editClaimedRouteRules(setGatewayWeight(start, 0, original), ([rule]) => {
       (rule as { backendRefs: unknown[] }).backendRefs.shift();
     });
@@ -341,7 +341,7 @@ describe('an HTTPRoute that is edited during the rollout', () => {
         ],
       },
     ]);
-    const savedOriginal = gatewayApiRouter.original(readGatewayCache(shared), gatewayTarget);
+    const savedOriginal = gatewayApiRouter.recordOriginal(readGatewayCache(shared), gatewayTarget);
     const edited = editClaimedRouteRules(setGatewayWeight(shared, 1000, savedOriginal), (rules) => {
       rules[0] = {
         backendRefs: [
@@ -357,7 +357,7 @@ describe('an HTTPRoute that is edited during the rollout', () => {
       gatewayApiRouter.restore(readGatewayCache(edited), gatewayTarget, savedOriginal, gatewayGuard),
     );
 
-    expect(gatewayApiRouter.current(readGatewayCache(edited), gatewayTarget, savedOriginal)).toMatchObject({
+    expect(gatewayApiRouter.readTraffic(readGatewayCache(edited), gatewayTarget, savedOriginal)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('weight of b was changed to 500'),
     });
@@ -389,7 +389,7 @@ describe('an HTTPRoute that is edited during the rollout', () => {
 
   test('reports and repairs a drop in the combined weight of stable and the canary', () => {
     const shared = buildClaimedRouteSnapshot([{ backendRefs: [{ name: 'checkout' }, { name: 'b' }] }]);
-    const savedOriginal = gatewayApiRouter.original(readGatewayCache(shared), gatewayTarget);
+    const savedOriginal = gatewayApiRouter.recordOriginal(readGatewayCache(shared), gatewayTarget);
     const edited = editClaimedRouteRules(setGatewayWeight(shared, 1000, savedOriginal), (rules) => {
       rules[0] = {
         backendRefs: [
@@ -400,7 +400,7 @@ describe('an HTTPRoute that is edited during the rollout', () => {
       };
     });
 
-    expect(gatewayApiRouter.current(readGatewayCache(edited), gatewayTarget, savedOriginal)).toMatchObject({
+    expect(gatewayApiRouter.readTraffic(readGatewayCache(edited), gatewayTarget, savedOriginal)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('add up to 100 instead of 1000'),
     });
@@ -415,14 +415,14 @@ describe('an HTTPRoute that is edited during the rollout', () => {
       { name: 'checkout', port: 81 },
     ];
     const twoPortRoute = buildClaimedRouteSnapshot([{ backendRefs: ports }]);
-    const savedOriginal = gatewayApiRouter.original(readGatewayCache(twoPortRoute), gatewayTarget);
+    const savedOriginal = gatewayApiRouter.recordOriginal(readGatewayCache(twoPortRoute), gatewayTarget);
     const edited = editClaimedRouteRules(setGatewayWeight(twoPortRoute, 1000, savedOriginal), (rules) => {
       rules[0] = {
         backendRefs: [ports[0], { ...ports[1], weight: 90 }, { name: 'checkout-canary', port: 81, weight: 10 }],
       };
     });
 
-    expect(gatewayApiRouter.current(readGatewayCache(edited), gatewayTarget, savedOriginal)).toMatchObject({
+    expect(gatewayApiRouter.readTraffic(readGatewayCache(edited), gatewayTarget, savedOriginal)).toMatchObject({
       ok: false,
       problem: expect.stringContaining('lost a canary backend'),
     });
@@ -436,7 +436,7 @@ describe('an HTTPRoute that is edited during the rollout', () => {
       { backendRefs: [{ name: 'checkout', weight: 3 }] },
       { backendRefs: [{ name: 'checkout', weight: 8 }] },
     ]);
-    const savedOriginal = gatewayApiRouter.original(readGatewayCache(duplicateRuleRoute), gatewayTarget);
+    const savedOriginal = gatewayApiRouter.recordOriginal(readGatewayCache(duplicateRuleRoute), gatewayTarget);
     const edited = editClaimedRouteRules(setGatewayWeight(duplicateRuleRoute, 1000, savedOriginal), (rules) =>
       rules.unshift({ backendRefs: [{ name: 'checkout', weight: 5 }] }),
     );

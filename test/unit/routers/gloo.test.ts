@@ -39,17 +39,17 @@ const withFencingTokens = (snapshot: ClusterSnapshot): ClusterSnapshot => {
     metadata: { ...object.metadata, annotations },
   });
 };
-const readCache = (snapshot: ClusterSnapshot) => readSnapshotIntoCache(snapshot, glooRouter.reads(target));
+const readCache = (snapshot: ClusterSnapshot) => readSnapshotIntoCache(snapshot, glooRouter.listReads(target));
 const startRollout = (route: unknown) => {
   const snapshot = withFencingTokens(buildGlooSnapshot([route]));
-  return { world: snapshot, original: glooRouter.original(readCache(snapshot), target) };
+  return { world: snapshot, original: glooRouter.recordOriginal(readCache(snapshot), target) };
 };
 const setWeight = (
   snapshot: ClusterSnapshot,
   weight: number,
-  original = glooRouter.original(readCache(snapshot), target),
+  original = glooRouter.recordOriginal(readCache(snapshot), target),
 ): ClusterSnapshot => {
-  const result = glooRouter.plan(readCache(snapshot), target, toWeightOnlyTraffic(weight), guard, original);
+  const result = glooRouter.planTraffic(readCache(snapshot), target, toWeightOnlyTraffic(weight), guard, original);
   if (!result.ok) throw new Error(result.problem);
   return applyRequestsOrThrow(snapshot, result.value);
 };
@@ -65,7 +65,7 @@ const runCheck = (object: KubeObject, rolloutTarget = target) =>
   glooRouter.check(
     readSnapshotIntoCache(
       createClusterSnapshot([{ ref: rolloutTarget.routes[0] ?? glooRouteTableRef, object }]),
-      glooRouter.reads(rolloutTarget),
+      glooRouter.listReads(rolloutTarget),
     ),
     rolloutTarget,
   );
@@ -94,7 +94,7 @@ describe('a Gloo route with a single destination', () => {
   test('replaces `single` with `multi` in one patch, so the route always has a destination', () => {
     const { world, original } = startRollout(buildSingleDestinationRoute(buildKubeDestination('checkout')));
 
-    const result = glooRouter.plan(readCache(world), target, toWeightOnlyTraffic(0), guard, original);
+    const result = glooRouter.planTraffic(readCache(world), target, toWeightOnlyTraffic(0), guard, original);
 
     expect(result.ok && result.value).toHaveLength(1);
     expect(getRouteAction(setWeight(world, 0, original))).toEqual({

@@ -95,7 +95,7 @@ test('does not restore weight 0 next to a newly added Service, which would leave
 test('does not auto-detect an IngressRoute that routes to a TraefikService', () => {
   const viaTraefikService = buildObjectForRef(ref, buildSpec([{ name: 'checkout', kind: 'TraefikService' }]));
   const direct = buildObjectForRef({ ...ref, name: 'direct' }, buildSpec([stableEntry]));
-  const candidates = traefikRouter.candidates([viaTraefikService, direct], { namespace: 'shop', name: 'checkout' });
+  const candidates = traefikRouter.selectRoutes([viaTraefikService, direct], { namespace: 'shop', name: 'checkout' });
 
   expect(candidates.map(({ name }) => name)).toEqual(['direct']);
 });

@@ -244,7 +244,7 @@ const buildFixture = (title: string, spec: UnknownRecord): RouterFixture => ({
   // validateRouteDestinations).
   faults: (object) =>
     listIstioRules(object).flatMap((rule) =>
-      listWeightViolations(getIstioDestinations(rule), { most: 2 ** 31 - 1, isPositive: true }),
+      listWeightViolations(getIstioDestinations(rule), { maxWeight: 2 ** 31 - 1, isPositive: true }),
     ),
   settle: (snapshot) => snapshot,
   refuse: {

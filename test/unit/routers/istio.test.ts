@@ -35,15 +35,21 @@ const withFencingTokens = (snapshot: ClusterSnapshot): ClusterSnapshot => {
   return withUpdatedObject(snapshot, ref, { ...object, metadata: { ...object.metadata, annotations } });
 };
 const readCache = (snapshot: ClusterSnapshot, rolloutTarget: Target = target) =>
-  readSnapshotIntoCache(snapshot, istioRouter.reads(rolloutTarget));
-const recordOriginal = (snapshot: ClusterSnapshot) => istioRouter.original(readCache(snapshot), target);
+  readSnapshotIntoCache(snapshot, istioRouter.listReads(rolloutTarget));
+const recordOriginal = (snapshot: ClusterSnapshot) => istioRouter.recordOriginal(readCache(snapshot), target);
 const planRequests = (
   snapshot: ClusterSnapshot,
   weight: number,
   original = recordOriginal(snapshot),
   rolloutTarget = target,
 ) => {
-  const planned = istioRouter.plan(readCache(snapshot), rolloutTarget, toWeightOnlyTraffic(weight), guard, original);
+  const planned = istioRouter.planTraffic(
+    readCache(snapshot),
+    rolloutTarget,
+    toWeightOnlyTraffic(weight),
+    guard,
+    original,
+  );
   if (!planned.ok) throw new Error(planned.problem);
   return planned.value;
 };
@@ -218,7 +224,7 @@ describe('the VirtualService fields that a plan lists', () => {
       ],
     });
 
-    expect(Object.values(istioRouter.fields(readCache(snapshot), target))).toEqual([
+    expect(Object.values(istioRouter.listWrittenFields(readCache(snapshot), target))).toEqual([
       [
         'spec.http[0].route[destination.host=checkout-canary.shop.svc.k8s.example]',
         'spec.http[0].route[destination.host=checkout.shop.svc.k8s.example].weight',
@@ -244,7 +250,7 @@ describe("subsets of stable's host", () => {
     let snapshot = start;
     for (const weight of [0, 5000, 10_000]) {
       snapshot = setWeight(snapshot, weight, original);
-      expect(istioRouter.current(readCache(snapshot), target, original)).toEqual({
+      expect(istioRouter.readTraffic(readCache(snapshot), target, original)).toEqual({
         ok: true,
         value: toWeightOnlyTraffic(weight),
       });
@@ -294,7 +300,7 @@ const runCheck = (
   pods: readonly KubeObject[] = [],
   labels: Record<string, string> = {},
 ) => {
-  const [deploymentRef] = istioRouter.reads(target).filter(({ kind }) => kind === 'Deployment');
+  const [deploymentRef] = istioRouter.listReads(target).filter(({ kind }) => kind === 'Deployment');
   if (deploymentRef === undefined || !('name' in deploymentRef)) throw new Error('the Deployment is not read');
   const snapshot = createClusterSnapshot([
     { ref, object: buildIstioVirtualService(ref, spec) },
@@ -455,7 +461,7 @@ describe('VirtualService auto-detection', () => {
       buildIstioVirtualService(buildVirtualServiceRef('broken'), { http: 7 }),
     ];
 
-    const names = istioRouter.candidates(objects, { namespace: 'shop', name: 'checkout' }).map(({ name }) => name);
+    const names = istioRouter.selectRoutes(objects, { namespace: 'shop', name: 'checkout' }).map(({ name }) => name);
 
     expect(names).toEqual(['a', 'delegate']);
   });

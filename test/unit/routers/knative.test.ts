@@ -110,7 +110,7 @@ describe('traffic of a Knative Service', () => {
       metadata: { annotations: FENCING_TOKENS },
     });
 
-    expect(knativeRouter.current(toCache(object), knativeTarget, original)).toEqual({
+    expect(knativeRouter.readTraffic(toCache(object), knativeTarget, original)).toEqual({
       ok: true,
       value: toWeightOnlyTraffic(10_000),
     });
@@ -143,7 +143,13 @@ describe('traffic of a Knative Service', () => {
       [buildPinnedTarget(STABLE_REVISION, 50), buildPinnedTarget(CANARY_REVISION, 50)],
       { metadata: { annotations: FENCING_TOKENS } },
     );
-    const planned = knativeRouter.plan(toCache(object), knativeTarget, toWeightOnlyTraffic(10_000), guard, original);
+    const planned = knativeRouter.planTraffic(
+      toCache(object),
+      knativeTarget,
+      toWeightOnlyTraffic(10_000),
+      guard,
+      original,
+    );
     if (!planned.ok) throw new Error(planned.problem);
 
     expect(
@@ -163,15 +169,15 @@ describe('traffic of a Knative Service', () => {
       buildPinnedTarget(CANARY_REVISION, 10),
     ]);
 
-    expect(knativeRouter.current(toCache(object), knativeTarget, original)).toMatchObject({
+    expect(knativeRouter.readTraffic(toCache(object), knativeTarget, original)).toMatchObject({
       ok: false,
       problem: expect.stringMatching(/another revision has 10%/),
     });
-    expect(knativeRouter.plan(toCache(object), knativeTarget, toWeightOnlyTraffic(500), guard, original)).toMatchObject(
-      {
-        ok: false,
-      },
-    );
+    expect(
+      knativeRouter.planTraffic(toCache(object), knativeTarget, toWeightOnlyTraffic(500), guard, original),
+    ).toMatchObject({
+      ok: false,
+    });
   });
 
   test("quotes Knative's RoutesReady condition while it waits for the weight", () => {

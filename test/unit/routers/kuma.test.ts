@@ -33,14 +33,14 @@ const withFencingTokens = (snapshot: ClusterSnapshot): ClusterSnapshot => {
   const annotations = { [guard.holder.key]: 'token-1', [guard.wayBack.key]: 'r-1' };
   return new Map(snapshot).set(toCacheKey(ref), { ...object, metadata: { ...object.metadata, annotations } });
 };
-const readCache = (snapshot: ClusterSnapshot) => readSnapshotIntoCache(snapshot, kumaRouter.reads(target));
+const readCache = (snapshot: ClusterSnapshot) => readSnapshotIntoCache(snapshot, kumaRouter.listReads(target));
 const setWeight = (snapshot: ClusterSnapshot, weight: number): ClusterSnapshot => {
-  const result = kumaRouter.plan(
+  const result = kumaRouter.planTraffic(
     readCache(snapshot),
     target,
     toWeightOnlyTraffic(weight),
     guard,
-    kumaRouter.original(readCache(snapshot), target),
+    kumaRouter.recordOriginal(readCache(snapshot), target),
   );
   if (!result.ok) throw new Error(result.problem);
   return applyRequestsOrThrow(snapshot, result.value);
@@ -156,7 +156,7 @@ test("reports that a MeshTCPRoute's open connections stay on their current versi
 
   expect(
     kumaRouter
-      .check(readSnapshotIntoCache(snapshot, kumaRouter.reads(tcpTarget)), tcpTarget)
+      .check(readSnapshotIntoCache(snapshot, kumaRouter.listReads(tcpTarget)), tcpTarget)
       .map(formatRouteFindingLine),
   ).toEqual([expect.stringMatching(/route-splits-connections .*MeshTCPRoute shop\/checkout/)]);
 });

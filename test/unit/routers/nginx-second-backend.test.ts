@@ -39,7 +39,7 @@ const NEWER = { creationTimestamp: '2026-01-03T00:00:00Z' };
 
 const listFindings = (...objects: readonly KubeObject[]) =>
   nginxRouter
-    .check(readSnapshotIntoCache(buildNginxSnapshot(...objects), nginxRouter.reads(target)), target)
+    .check(readSnapshotIntoCache(buildNginxSnapshot(...objects), nginxRouter.listReads(target)), target)
     .filter(({ rule }) => rule !== 'router-end-of-life');
 
 describe("upstream-hash-by on stable's Ingress", () => {

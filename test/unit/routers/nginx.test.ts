@@ -179,12 +179,12 @@ describe("the canary's Ingress", () => {
   });
 
   test("prefixes the canary Ingress's name with stable's if it differs from the Service's", () => {
-    expect(nginxRouter.creates?.(buildRouterTarget([buildNginxIngressRef('shop')]))).toEqual([
+    expect(nginxRouter.listCreatedObjects?.(buildRouterTarget([buildNginxIngressRef('shop')]))).toEqual([
       buildNginxIngressRef('shop-checkout-canary'),
     ]);
-    expect(nginxRouter.creates?.(buildRouterTarget([buildNginxIngressRef('x'.repeat(253))]))?.[0]?.name).toHaveLength(
-      253,
-    );
+    expect(
+      nginxRouter.listCreatedObjects?.(buildRouterTarget([buildNginxIngressRef('x'.repeat(253))]))?.[0]?.name,
+    ).toHaveLength(253);
   });
 });
 
@@ -238,7 +238,9 @@ describe('external edits to the Ingresses during the rollout', () => {
       const other = withUpdatedObject(world, canaryIngressRef, { ...object, spec: JSON.parse(JSON.stringify(spec)) });
       const desiredTraffic = { canary: 2000, cohort: null, mirror: 0 };
 
-      expect(nginxRouter.plan(createDriver().read(other), target, desiredTraffic, guard, original)).toMatchObject({
+      expect(
+        nginxRouter.planTraffic(createDriver().read(other), target, desiredTraffic, guard, original),
+      ).toMatchObject({
         ok: false,
         problem: expect.stringContaining('A different controller may serve it'),
       });
@@ -259,7 +261,7 @@ describe('external edits to the Ingresses during the rollout', () => {
     const desiredTraffic = { canary: 2000, cohort: null, mirror: 0 };
 
     expect(createDriver().share(moved, original)).toMatch(/shop\.example\/ no longer routes to Service checkout/);
-    expect(nginxRouter.plan(createDriver().read(moved), target, desiredTraffic, guard, original)).toMatchObject({
+    expect(nginxRouter.planTraffic(createDriver().read(moved), target, desiredTraffic, guard, original)).toMatchObject({
       ok: false,
     });
     expect(
@@ -337,7 +339,7 @@ describe('an Ingress whose class does not identify its controller', () => {
     return { ...object, metadata: { ...object.metadata, managedFields } } as KubeObject;
   };
   const listCandidates = (object: KubeObject) =>
-    nginxRouter.candidates([object], { namespace: 'shop', name: 'checkout' });
+    nginxRouter.selectRoutes([object], { namespace: 'shop', name: 'checkout' });
 
   test("detects ingress-nginx from the field manager that wrote the Ingress's status address", () => {
     expect(listCandidates(buildIngressServedBy('nginx-ingress-controller', 'public'))).toHaveLength(1);
@@ -433,7 +435,7 @@ describe('ingress-nginx pre-flight findings', () => {
 
 describe('ingress-nginx route auto-detection', () => {
   const countCandidates = (options: Parameters<typeof buildNginxIngress>[2], rules = stableRules) =>
-    nginxRouter.candidates([buildNginxIngress(buildNginxIngressRef(), rules, options)], {
+    nginxRouter.selectRoutes([buildNginxIngress(buildNginxIngressRef(), rules, options)], {
       namespace: 'shop',
       name: 'checkout',
     }).length;

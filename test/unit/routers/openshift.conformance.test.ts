@@ -247,7 +247,7 @@ const buildFixture = (title: string, object: KubeObject): RouterFixture => ({
   weights: [100, 500, 2000, 5000, 8000, 9900, 10_000],
   onWrite: withServerDefaults,
   // The limits are from github.com/openshift/api 20260501, route/v1/types.go (weight, alternateBackends).
-  faults: (object) => listWeightViolations(listBackends(object), { most: 256, entries: 4 }),
+  faults: (object) => listWeightViolations(listBackends(object), { maxWeight: 256, entries: 4 }),
   settle: (snapshot) => snapshot,
   refuse: {
     world: (snapshot) => mapSnapshotObjects(snapshot, (route) => withAdmittedStatus(route, 'False')),

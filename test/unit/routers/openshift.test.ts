@@ -252,8 +252,8 @@ describe('patches on an OpenShift Route', () => {
     const other = withSpecFields(buildRoute(), { to: { kind: 'Other', name: 'checkout', weight: 100 } });
 
     expect(formatFindings(other)).toMatch(/route-no-stable-backend .*Service checkout/);
-    expect(openshiftRouter.candidates([other], { namespace: 'shop', name: 'checkout' })).toEqual([]);
-    expect(openshiftRouter.candidates([buildRoute()], { namespace: 'other', name: 'checkout' })).toEqual([]);
+    expect(openshiftRouter.selectRoutes([other], { namespace: 'shop', name: 'checkout' })).toEqual([]);
+    expect(openshiftRouter.selectRoutes([buildRoute()], { namespace: 'other', name: 'checkout' })).toEqual([]);
   });
 });
 

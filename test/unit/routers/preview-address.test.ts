@@ -102,8 +102,10 @@ describe('the preview address for testers', () => {
     (_name, router, apiVersion, kind, spec) => {
       const object = buildObjectForRef(buildCheckoutRef(apiVersion, kind), spec);
 
-      expect(router.preview?.address(object, 'checkout')).toBe('shop.example/pay');
-      expect(router.preview?.address(buildObjectForRef(buildCheckoutRef(apiVersion, kind), {}), 'checkout')).toBeNull();
+      expect(router.preview?.findPublicAddress(object, 'checkout')).toBe('shop.example/pay');
+      expect(
+        router.preview?.findPublicAddress(buildObjectForRef(buildCheckoutRef(apiVersion, kind), {}), 'checkout'),
+      ).toBeNull();
     },
   );
 
@@ -118,9 +120,9 @@ describe('the preview address for testers', () => {
       metadata,
     };
 
-    expect(nginxRouter.preview?.address(ingress, 'checkout')).toBe('shop.example/pay');
-    expect(skipperRouter.preview?.address(ingress, 'checkout')).toBe('shop.example/pay');
-    expect(albRouter.preview?.address(albIngress, 'checkout')).toBe('shop.example/');
+    expect(nginxRouter.preview?.findPublicAddress(ingress, 'checkout')).toBe('shop.example/pay');
+    expect(skipperRouter.preview?.findPublicAddress(ingress, 'checkout')).toBe('shop.example/pay');
+    expect(albRouter.preview?.findPublicAddress(albIngress, 'checkout')).toBe('shop.example/');
   });
 
   test('returns no preview address for a mesh route or a wildcard host', () => {
@@ -131,11 +133,11 @@ describe('the preview address for testers', () => {
     });
 
     expect(
-      kumaRouter.preview?.address(
+      kumaRouter.preview?.findPublicAddress(
         buildObjectForRef(buildCheckoutRef('kuma.io/v1alpha1', 'MeshHTTPRoute'), {}),
         'checkout',
       ),
     ).toBeNull();
-    expect(emissaryRouter.preview?.address(mapping, 'a')).toBeNull();
+    expect(emissaryRouter.preview?.findPublicAddress(mapping, 'a')).toBeNull();
   });
 });

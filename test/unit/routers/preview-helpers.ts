@@ -53,7 +53,7 @@ export const openPreviewInSnapshot = (setup: PreviewSetup): ClusterSnapshot => {
   const { target, guard, driver, world: initial } = createPreviewHarness(setup);
   const { world, original } = driver.start(initial);
   const desiredTraffic = { canary: 0, cohort: setup.cohort, mirror: 0 };
-  const planned = setup.router.plan(driver.read(world), target, desiredTraffic, guard, original);
+  const planned = setup.router.planTraffic(driver.read(world), target, desiredTraffic, guard, original);
   if (!planned.ok) throw new Error(planned.problem);
   return applyRequestsOrThrow(world, planned.value);
 };
@@ -75,7 +75,7 @@ export const isPreviewOpenInSnapshot = (
   snapshot: ClusterSnapshot,
 ): boolean => {
   const { target, seen: cache } = readPreviewContext(router, ref, cohort, snapshot);
-  const traffic = router.current(cache, target);
+  const traffic = router.readTraffic(cache, target);
   return traffic.ok && traffic.value.cohort !== null;
 };
 
@@ -139,7 +139,7 @@ export const listPreviewWrittenFields = (
     object: buildObjectForRef(ref, spec),
     cohort: HEADER_COHORT,
   });
-  return router.fields(driver.read(world), target)[toCacheKey(ref)] ?? [];
+  return router.listWrittenFields(driver.read(world), target)[toCacheKey(ref)] ?? [];
 };
 
 /** Builds a snapshot of other objects with the same kind and namespace as `ref`, from their specs by name. */

@@ -19,7 +19,9 @@ test('Services that share a route each get their own preview route name', () => 
   const previewWorkload = { deployment: 'preview', service: 'preview', relabel: {} };
   const listCreatedNames = (service: string) =>
     gatewayApiRouter
-      .creates?.(buildRouterTarget(routes, { service, preview: { cohort: HEADER_COHORT, own: previewWorkload } }))
+      .listCreatedObjects?.(
+        buildRouterTarget(routes, { service, preview: { cohort: HEADER_COHORT, own: previewWorkload } }),
+      )
       .map(({ name }) => name);
 
   expect([listCreatedNames('checkout'), listCreatedNames('search'), listCreatedNames('shop')]).toEqual([

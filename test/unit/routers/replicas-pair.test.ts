@@ -47,7 +47,7 @@ const verifyWeight = (weight: number, count: number, pods: readonly string[]) =>
     { ref: createObjectRef(ENDPOINT_SLICE, 'shop', 's'), object: buildEndpointSlice(pods) },
   ]);
   return replicasRouter.verify(
-    readSnapshotIntoCache(snapshot, replicasRouter.reads(target)),
+    readSnapshotIntoCache(snapshot, replicasRouter.listReads(target)),
     target,
     toWeightOnlyTraffic(weight),
     {

@@ -132,7 +132,8 @@ const fixture: RouterFixture = {
   weights: [1000, 2500, 5000, 7500],
   // The replica limits are from k8s.io/kubernetes 1.36.3, pkg/apis/apps/validation/validation.go
   // (ValidateDeploymentSpec).
-  faults: (object) => listWeightViolations([{ weight: asRecord(object['spec'])['replicas'] }], { most: 2 ** 31 - 1 }),
+  faults: (object) =>
+    listWeightViolations([{ weight: asRecord(object['spec'])['replicas'] }], { maxWeight: 2 ** 31 - 1 }),
   settle: withReadyPods,
   refuse: null,
   splits: (snapshot) => [

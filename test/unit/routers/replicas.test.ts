@@ -54,7 +54,7 @@ const buildCache = (
       { ref: createObjectRef(SERVICE, 'shop', 'checkout'), object: buildService(spec) },
       ...slices.map((object, index) => ({ ref: createObjectRef(ENDPOINT_SLICE, 'shop', `s${index}`), object })),
     ]),
-    replicasRouter.reads(target),
+    replicasRouter.listReads(target),
   );
 const original = { stableReplicas: 4 };
 
@@ -133,7 +133,7 @@ describe('rollout steps as replica counts', () => {
 
 describe('the replicas router', () => {
   test('scales only the canary Deployment, guarded by its uid and the fencing token', () => {
-    const plan = replicasRouter.plan(
+    const plan = replicasRouter.planTraffic(
       buildCache(buildDeployment('checkout', 4), buildDeployment('checkout-canary', 0)),
       target,
       toWeightOnlyTraffic(2000),
@@ -156,7 +156,7 @@ describe('the replicas router', () => {
 
   test("sizes the canary by stable's initial or current replica count, whichever is larger", () => {
     const planCanaryReplicas = (stable: number) => {
-      const plan = replicasRouter.plan(
+      const plan = replicasRouter.planTraffic(
         buildCache(buildDeployment('checkout', stable), buildDeployment('checkout-canary', 0)),
         target,
         toWeightOnlyTraffic(5000),
@@ -180,7 +180,7 @@ describe('the replicas router', () => {
           const stable = buildDeployment('checkout', start + addedPods);
           const canary = buildDeployment('checkout-canary', countCanaryPodsForWeight(share, start + addedPods) ?? 0);
 
-          const current = replicasRouter.current(buildCache(stable, canary), target, { stableReplicas: start });
+          const current = replicasRouter.readTraffic(buildCache(stable, canary), target, { stableReplicas: start });
 
           expect(current).toEqual({ ok: true, value: toWeightOnlyTraffic(share) });
         },
@@ -190,7 +190,7 @@ describe('the replicas router', () => {
   });
 
   test('reports the actual pod share after stable has scaled down', () => {
-    const current = replicasRouter.current(
+    const current = replicasRouter.readTraffic(
       buildCache(buildDeployment('checkout', 1), buildDeployment('checkout-canary', 1)),
       target,
       original,
@@ -202,15 +202,17 @@ describe('the replicas router', () => {
   test('reads a missing canary Deployment as weight 0, and cannot give it traffic', () => {
     const cacheWithoutCanary = buildCache(buildDeployment('checkout', 4), null);
 
-    expect(replicasRouter.current(cacheWithoutCanary, target, original)).toEqual({
+    expect(replicasRouter.readTraffic(cacheWithoutCanary, target, original)).toEqual({
       ok: true,
       value: toWeightOnlyTraffic(0),
     });
-    expect(replicasRouter.plan(cacheWithoutCanary, target, toWeightOnlyTraffic(0), guard, original)).toEqual({
+    expect(replicasRouter.planTraffic(cacheWithoutCanary, target, toWeightOnlyTraffic(0), guard, original)).toEqual({
       ok: true,
       value: [],
     });
-    expect(replicasRouter.plan(cacheWithoutCanary, target, toWeightOnlyTraffic(2000), guard, original)).toMatchObject({
+    expect(
+      replicasRouter.planTraffic(cacheWithoutCanary, target, toWeightOnlyTraffic(2000), guard, original),
+    ).toMatchObject({
       ok: false,
       problem: expect.stringContaining('does not exist'),
     });

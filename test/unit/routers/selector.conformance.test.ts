@@ -159,13 +159,15 @@ describe('a selector switch', () => {
   const narrowed = editService(world, (object) => withSelector(object, { ...STABLE_SELECTOR, zone: 'a' }));
 
   test('a selector switch rejects any weight between 0 and 100%', () => {
-    expect(selectorRouter.plan(driver.read(world), target, toWeightOnlyTraffic(5_000), guard, original).ok).toBe(false);
+    expect(selectorRouter.planTraffic(driver.read(world), target, toWeightOnlyTraffic(5_000), guard, original).ok).toBe(
+      false,
+    );
   });
 
   test('does not switch a Service whose selector was edited externally', () => {
-    expect(selectorRouter.plan(driver.read(narrowed), target, toWeightOnlyTraffic(10_000), guard, original).ok).toBe(
-      false,
-    );
+    expect(
+      selectorRouter.planTraffic(driver.read(narrowed), target, toWeightOnlyTraffic(10_000), guard, original).ok,
+    ).toBe(false);
     expect(driver.planned(world, 10_000, original).map((request) => tryApplyRequest(narrowed, request))).toEqual([
       null,
     ]);
@@ -176,7 +178,7 @@ describe('a selector switch', () => {
       withSelector(object, { ...STABLE_SELECTOR, 'app.kubernetes.io/name': 'maintenance' }),
     );
 
-    expect(selectorRouter.current(driver.read(repointed), target).ok).toBe(false);
+    expect(selectorRouter.readTraffic(driver.read(repointed), target).ok).toBe(false);
     expect(selectorRouter.planRollback(driver.read(repointed), target, guard, original)).toEqual([]);
   });
 

@@ -37,11 +37,11 @@ const start = withRouteFencingTokens(
     })),
   ),
 );
-const readCache = (snapshot: ClusterSnapshot) => readSnapshotIntoCache(snapshot, gatewayApiRouter.reads(target));
-const original = gatewayApiRouter.original(readCache(start), target);
+const readCache = (snapshot: ClusterSnapshot) => readSnapshotIntoCache(snapshot, gatewayApiRouter.listReads(target));
+const original = gatewayApiRouter.recordOriginal(readCache(start), target);
 
 const planRequests = (snapshot: ClusterSnapshot, weight: number) => {
-  const planned = gatewayApiRouter.plan(
+  const planned = gatewayApiRouter.planTraffic(
     readCache(snapshot),
     target,
     toWeightOnlyTraffic(weight),
@@ -79,7 +79,7 @@ describe('a rollout with several HTTPRoutes and a GRPCRoute', () => {
     const partlyPatched = first === undefined ? null : tryApplyRequest(allAccepted, first);
     if (partlyPatched === null) throw new Error('the first route cannot be written');
 
-    expect(gatewayApiRouter.current(readCache(partlyPatched), target, original).ok).toBe(false);
+    expect(gatewayApiRouter.readTraffic(readCache(partlyPatched), target, original).ok).toBe(false);
     expect(gatewayApiRouter.verify(readCache(partlyPatched), target, toWeightOnlyTraffic(8_000), original).kind).toBe(
       'pending',
     );
@@ -134,7 +134,7 @@ describe('a rollout with several HTTPRoutes and a GRPCRoute', () => {
   test('names a deleted route in the error, and still rolls back and restores the others', () => {
     const withoutAdminRoute = withoutObject(atHalfWeight, toCacheKey(adminRef));
 
-    const planned = gatewayApiRouter.plan(
+    const planned = gatewayApiRouter.planTraffic(
       readCache(withoutAdminRoute),
       target,
       toWeightOnlyTraffic(8_000),

@@ -89,7 +89,7 @@ describe.each([
         fc.option(malformedSpecArbitrary),
         fc.jsonValue(),
         (stableSpec, canarySpec, original) => {
-          const createdRefs = router.creates?.(target) ?? [];
+          const createdRefs = router.listCreatedObjects?.(target) ?? [];
           const cache = readSnapshotIntoCache(
             createClusterSnapshot([
               { ref, object: buildObject(ref, stableSpec) },
@@ -97,14 +97,14 @@ describe.each([
                 ? []
                 : createdRefs.map((createdRef) => ({ ref: createdRef, object: buildObject(createdRef, canarySpec) }))),
             ]),
-            router.reads(target),
+            router.listReads(target),
           );
           const saved = JSON.parse(JSON.stringify(original));
           router.check(cache, target, saved);
-          router.candidates([buildObject(ref, stableSpec)], { namespace: 'shop', name: 'checkout' });
-          router.original(cache, target);
-          router.current(cache, target, saved);
-          for (const weight of [0, 5000]) router.plan(cache, target, toWeightOnlyTraffic(weight), guard, saved);
+          router.selectRoutes([buildObject(ref, stableSpec)], { namespace: 'shop', name: 'checkout' });
+          router.recordOriginal(cache, target);
+          router.readTraffic(cache, target, saved);
+          for (const weight of [0, 5000]) router.planTraffic(cache, target, toWeightOnlyTraffic(weight), guard, saved);
           router.planRollback(cache, target, guard, saved);
           router.planDeferredRollback(cache, target, guard);
           router.restore(cache, target, saved, guard);
@@ -124,7 +124,7 @@ describe('several canary Ingresses in one rollout', () => {
   const [first = buildNginxIngressRef(), second = buildNginxIngressRef()] = written;
   const startAtWeight = (
     weight: number,
-  ): { world: ClusterSnapshot; original: ReturnType<typeof nginxRouter.original> } => {
+  ): { world: ClusterSnapshot; original: ReturnType<typeof nginxRouter.recordOriginal> } => {
     const { world: snapshot, original } = driver.start(
       buildNginxSnapshot(
         buildNginxIngress(buildNginxIngressRef('checkout'), [buildNginxRule('a.example', buildNginxPath('checkout'))]),
@@ -192,7 +192,7 @@ describe('a canary route that was reassigned to another controller', () => {
     '%s: rejects new weights for a canary route of another controller, but rolls it back',
     (_name, router, ref, object, field) => {
       const target = buildRouterTarget([ref]);
-      const written = router.creates?.(target) ?? [];
+      const written = router.listCreatedObjects?.(target) ?? [];
       const driver = createRouterDriver({ router, target, written, kept: [ref] } as never, guard);
       const { world: snapshot, original } = driver.start(createClusterSnapshot([{ ref, object }]));
       const [canaryRef = ref] = written;
@@ -209,7 +209,9 @@ describe('a canary route that was reassigned to another controller', () => {
         code: 'route-changed',
         reason: expect.stringContaining('A different controller may serve it'),
       });
-      expect(router.plan(cache, target, toWeightOnlyTraffic(2000), guard, original)).toMatchObject({ ok: false });
+      expect(router.planTraffic(cache, target, toWeightOnlyTraffic(2000), guard, original)).toMatchObject({
+        ok: false,
+      });
       for (const request of driver.planned(shifted, 2000, original))
         expect(tryApplyRequest(withOtherController, request)).toBeNull();
       expect(router.planRollback(cache, target, guard, original)).toHaveLength(1);

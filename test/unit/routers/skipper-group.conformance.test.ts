@@ -260,7 +260,7 @@ const listControllerErrors = (object: KubeObject): readonly string[] => {
   const lists = [defaultBackends, ...asArray(routes).map((route) => asRecord(route)['backends'])].map(asArray);
   return [
     ...names.filter((name, index) => names.indexOf(name) !== index).map((name) => `${name} is defined twice`),
-    ...lists.flatMap((list) => listWeightViolations(list, { most: Number.MAX_SAFE_INTEGER })),
+    ...lists.flatMap((list) => listWeightViolations(list, { maxWeight: Number.MAX_SAFE_INTEGER })),
     ...lists
       .flat()
       .map((entry) => asRecord(entry)['backendName'])

@@ -260,7 +260,7 @@ describe('a Skipper Ingress', () => {
     const buildIngress = (spec: Readonly<Record<string, unknown>>) =>
       buildIngressWithRules([{ paths: [buildIngressPath('checkout')] }], spec);
     const countCandidates = (object: KubeObject) =>
-      skipperRouter.candidates([object], { namespace: 'shop', name: 'checkout' }).length;
+      skipperRouter.selectRoutes([object], { namespace: 'shop', name: 'checkout' }).length;
 
     expect(countCandidates(buildIngress({ ingressClassName: 'skipper' }))).toBe(1);
     expect(

@@ -148,7 +148,8 @@ const buildFixture = (title: string, ref: ObjectRef, backends: readonly unknown[
   worlds: backendsArbitrary.map((random) => buildSnapshot(buildTrafficSplit(ref, random, { matches: [] }))),
   weights: [10, 50, 100, 500, 1250, 2000, 5000, 8000, 9990, 10_000],
   // The CRD requires a numeric weight: github.com/argoproj/argo-rollouts 1.9.1, test/e2e/crds/split.yaml.
-  faults: (object) => listWeightViolations(getBackends(object), { most: Number.MAX_SAFE_INTEGER, isRequired: true }),
+  faults: (object) =>
+    listWeightViolations(getBackends(object), { maxWeight: Number.MAX_SAFE_INTEGER, isRequired: true }),
   settle: (snapshot: ClusterSnapshot) => snapshot,
   refuse: null,
   splits: createSplitReader([backendReader]),

@@ -18,7 +18,7 @@ const buildTrafficSplit = (spec: Readonly<Record<string, unknown>>) =>
   buildObjectForRef(ref, { service: 'all', backends: [{ service: 'checkout', weight: 1 }], ...spec });
 const runCheck = (spec: Readonly<Record<string, unknown>>) =>
   smiRouter.check(
-    readSnapshotIntoCache(createSnapshotBuilder('trafficsplits')(buildTrafficSplit(spec)), smiRouter.reads(target)),
+    readSnapshotIntoCache(createSnapshotBuilder('trafficsplits')(buildTrafficSplit(spec)), smiRouter.listReads(target)),
     target,
   );
 
@@ -50,6 +50,6 @@ test('supports TrafficSplit v1alpha2 to v1alpha4, but not v1alpha1, whose weight
 });
 
 test('does not auto-detect a TrafficSplit in another namespace', () => {
-  expect(smiRouter.candidates([buildTrafficSplit({})], { namespace: 'shop', name: 'checkout' })).toHaveLength(1);
-  expect(smiRouter.candidates([buildTrafficSplit({})], { namespace: 'other', name: 'checkout' })).toEqual([]);
+  expect(smiRouter.selectRoutes([buildTrafficSplit({})], { namespace: 'shop', name: 'checkout' })).toHaveLength(1);
+  expect(smiRouter.selectRoutes([buildTrafficSplit({})], { namespace: 'other', name: 'checkout' })).toEqual([]);
 });

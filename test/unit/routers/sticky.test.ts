@@ -47,14 +47,14 @@ const startStickyRollout = (
   const initial = createClusterSnapshot([{ ref, object }]);
   const { world, original } = driver.start(initial);
   const set = (snapshot: ClusterSnapshot, traffic: Traffic): ClusterSnapshot => {
-    const planned = router.plan(driver.read(snapshot), target, traffic, guard, original);
+    const planned = router.planTraffic(driver.read(snapshot), target, traffic, guard, original);
     if (!planned.ok) throw new Error(planned.problem);
     return applyRequestsOrThrow(snapshot, planned.value);
   };
   return {
     errors: () => router.check(driver.read(initial), target).filter(({ rule }) => rule.startsWith('sticky-')),
     at: (...steps: readonly Traffic[]): ClusterSnapshot => steps.reduce(set, world),
-    current: (snapshot: ClusterSnapshot) => router.current(driver.read(snapshot), target, original),
+    current: (snapshot: ClusterSnapshot) => router.readTraffic(driver.read(snapshot), target, original),
     back: (snapshot: ClusterSnapshot): ClusterSnapshot => driver.back(snapshot, original),
     restore: (snapshot: ClusterSnapshot): ClusterSnapshot => driver.restore(snapshot, original),
     spec: (snapshot: ClusterSnapshot): UnknownRecord => asRecord(getSnapshotObject(snapshot, ref)['spec']),

@@ -333,7 +333,7 @@ const commonFixtureFields = {
   // (ingressroute.go, ingressroutetcp.go).
   faults: (object: KubeObject) =>
     [getWeightedSpec(object), ...getRoutes(object)].flatMap((serviceList) =>
-      listWeightViolations(getServices(serviceList), { most: Number.MAX_SAFE_INTEGER }),
+      listWeightViolations(getServices(serviceList), { maxWeight: Number.MAX_SAFE_INTEGER }),
     ),
   settle: (snapshot: ClusterSnapshot) => snapshot,
   refuse: null,

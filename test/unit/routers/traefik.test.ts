@@ -177,7 +177,7 @@ describe('Traefik findings and auto-detection', () => {
 
   test('auto-detects only a traefik.io TraefikService that splits to the Service directly', () => {
     const buildTraefikService = (name: string, spec: unknown): KubeObject => buildObjectForRef({ ...ref, name }, spec);
-    const candidates = traefikRouter.candidates(
+    const candidates = traefikRouter.selectRoutes(
       [
         buildTraefikService('direct', { weighted: { services: [{ name: 'checkout' }] } }),
         buildTraefikService('outer', { weighted: { services: [{ name: 'direct', kind: 'TraefikService' }] } }),

@@ -16,7 +16,7 @@ import {
 describe('two ports of stable with different weights', () => {
   const buildBackendRef = (port: number, weight: number, name = 'checkout') => ({ name, port, weight });
   const start = buildClaimedRouteSnapshot([{ backendRefs: [buildBackendRef(80, 1), buildBackendRef(81, 3)] }]);
-  const original = gatewayApiRouter.original(readGatewayCache(start), gatewayTarget);
+  const original = gatewayApiRouter.recordOriginal(readGatewayCache(start), gatewayTarget);
   const shifted = setGatewayWeight(start, 1000, original);
   const restoreBackends = (snapshot: ClusterSnapshot) =>
     getClaimedRouteBackends(
@@ -31,7 +31,7 @@ describe('two ports of stable with different weights', () => {
       (rule as { backendRefs: unknown[] }).backendRefs.reverse();
     });
 
-    expect(gatewayApiRouter.current(readGatewayCache(swapped), gatewayTarget, original)).toEqual({
+    expect(gatewayApiRouter.readTraffic(readGatewayCache(swapped), gatewayTarget, original)).toEqual({
       ok: true,
       value: toWeightOnlyTraffic(1000),
     });
@@ -41,7 +41,7 @@ describe('two ports of stable with different weights', () => {
 
   test("does not restore weight 0 to a port that has become the rule's only backend", () => {
     const idle = buildClaimedRouteSnapshot([{ backendRefs: [buildBackendRef(80, 0), buildBackendRef(81, 100)] }]);
-    const idleOriginal = gatewayApiRouter.original(readGatewayCache(idle), gatewayTarget);
+    const idleOriginal = gatewayApiRouter.recordOriginal(readGatewayCache(idle), gatewayTarget);
     const onlyIdlePortLeft = editClaimedRouteRules(setGatewayWeight(idle, 1000, idleOriginal), (rules) =>
       rules.splice(0, 1, { backendRefs: [buildBackendRef(80, 100)] }),
     );

@@ -102,7 +102,10 @@ export const runClusterCheck = (check: ClusterCheck, setup: ClusterCheckSetup = 
     fields: {},
     paths: selectServedPathKinds(routers, null),
   };
-  const refs = [...check.reads(context, cacheWithSamplePod), ...(check.optional?.(context, cacheWithSamplePod) ?? [])];
+  const refs = [
+    ...check.listReads(context, cacheWithSamplePod),
+    ...(check.listOptionalReads?.(context, cacheWithSamplePod) ?? []),
+  ];
   return check.find(context, mergeCaches(cacheWithSamplePod, buildListCache(refs, objects, unread)));
 };
 

@@ -20,7 +20,7 @@ const createToolsWithFiles = (files: Readonly<Record<string, string>>): Tools & 
       workspace: join(root, 'repo'),
       temporary: join(root, 'temp'),
       environment,
-      kubeconfig: () => 'ours\n',
+      exportKubeconfig: () => 'ours\n',
     }),
   };
 };
@@ -72,7 +72,7 @@ test('resolves a manifest path as a file, folder, glob or kustomization inside t
   const tools = createToolsWithFiles(Object.fromEntries(names.map((name) => [`repo/${name}`, 'a: 1'])));
   symlinkSync(join(tools.root, 'outside.yaml'), join(tools.root, 'repo/link.yaml'));
   const resolveManifestPath = (path: string): unknown => {
-    const result = tools.manifests(path);
+    const result = tools.loadManifests(path);
     return result.kind === 'files' ? result.files.map((file) => file.path) : result.kind;
   };
   expect(['k8s', 'k8s/**/*.yaml', 'k8s/b.yml'].map(resolveManifestPath)).toEqual([

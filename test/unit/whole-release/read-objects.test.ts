@@ -74,7 +74,7 @@ describe('readManifestObjects', () => {
       readPath: () => null,
       run,
       withFolder: (use) => use(folder),
-      manifests: () => ({ kind: 'files', files: [] }),
+      loadManifests: () => ({ kind: 'files', files: [] }),
     };
     return { tools, calls, files };
   };

@@ -51,7 +51,7 @@ export const buildRolloutStatusPatch = (
  * Builds the requests that resume a Rollout. Unlike `kubectl argo rollouts promote`, this never skips a timed pause or
  * a running analysis.
  */
-const buildResumeRequests = (snapshot: ControllerSnapshot): ReturnType<ExternalController['steer']> => {
+const buildResumeRequests = (snapshot: ControllerSnapshot): ReturnType<ExternalController['planCommand']> => {
   const { object } = snapshot;
   if (!isWaitingForApproval(object)) {
     if (!isTrueAtPointer(object, '/spec/paused')) return problem('the release is not paused');
@@ -69,7 +69,7 @@ const buildResumeRequests = (snapshot: ControllerSnapshot): ReturnType<ExternalC
 };
 
 const createCommandRequestBuilder =
-  (variant: ArgoVariant): ExternalController['steer'] =>
+  (variant: ArgoVariant): ExternalController['planCommand'] =>
   (snapshot, command) => {
     const { object } = snapshot;
     if (command === 'resume') return buildResumeRequests(snapshot);
@@ -92,7 +92,7 @@ const createCommandRequestBuilder =
     return ok(requests);
   };
 
-const checkWorkloadRef: ExternalController['obstacles'] = (snapshot) => {
+const checkWorkloadRef: ExternalController['checkCanStart'] = (snapshot) => {
   const kind = getStringAtPointer(snapshot.object, '/spec/workloadRef/kind');
   if (kind === '') return [];
   if (kind !== 'Deployment')
@@ -118,7 +118,7 @@ const checkWorkloadRef: ExternalController['obstacles'] = (snapshot) => {
 };
 
 const createRolloutReadinessCheck =
-  (variant: ArgoVariant): ExternalController['obstacles'] =>
+  (variant: ArgoVariant): ExternalController['checkCanStart'] =>
   (snapshot) => {
     const invalidSpecMessage = findInvalidSpecMessage(snapshot.object);
     if (invalidSpecMessage !== null)
@@ -216,13 +216,13 @@ export const createArgoRolloutsController = (variant: ArgoVariant): ExternalCont
   returnsToStable: true,
   startsWhilePromoting: true,
   owns: () => true,
-  holder: getArgoPodTemplateRef,
-  reads: listArgoReplicaSetReads,
-  details: (snapshot) => [getAnalysisRunListRef(snapshot)],
-  obstacles: createRolloutReadinessCheck(variant),
-  steps: ({ object }) => buildArgoSteps(object),
+  getTemplateOwner: getArgoPodTemplateRef,
+  listReads: listArgoReplicaSetReads,
+  listOptionalReads: (snapshot) => [getAnalysisRunListRef(snapshot)],
+  checkCanStart: createRolloutReadinessCheck(variant),
+  listSteps: ({ object }) => buildArgoSteps(object),
   paceMs: () => 5_000,
-  arms: (snapshot) => ({
+  readVersions: (snapshot) => ({
     stable: buildControllerVersion(
       snapshot,
       variant.stableHash(snapshot.object),
@@ -234,16 +234,16 @@ export const createArgoRolloutsController = (variant: ArgoVariant): ExternalCont
       getStableAndCanaryServices(snapshot.object)[1],
     ),
   }),
-  route: ({ ref, object }) => findRolloutRouteName(object) ?? ref.name,
+  getRoutePlaceholder: ({ ref, object }) => findRolloutRouteName(object) ?? ref.name,
   // `replaces` is the hash of the stable ReplicaSet that this release replaces. It is empty if the current version is
   // already stable.
-  baseline: ({ object }) => ({
+  readBaseline: ({ object }) => ({
     replaces: variant.stableHash(object) === getCurrentPodHash(object) ? '' : variant.stableHash(object),
   }),
-  markFor: (snapshot, images, id) =>
+  buildRevisionAnnotation: (snapshot, images, id) =>
     chooseRevisionAnnotation(snapshot, variant.stableHash(snapshot.object), images, id),
   read: (snapshot, revision) => readArgoReleaseStatus(snapshot, revision, variant),
-  steer: createCommandRequestBuilder(variant),
+  planCommand: createCommandRequestBuilder(variant),
   undo: (snapshot, command) => (command === 'pause' ? buildSpecFlagPatch(snapshot, 'paused', false) : []),
 });
 

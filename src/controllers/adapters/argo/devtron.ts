@@ -50,9 +50,9 @@ const baseController = createArgoRolloutsController({
 /** Devtron's Rollout CRD has no status subresource, so status patches go to the object itself. */
 const withoutStatusSubresource = ({ subresource: _subresource, ...request }: WriteRequest): WriteRequest => request;
 
-const buildDevtronCommandRequests: ExternalController['steer'] = (snapshot, command) => {
+const buildDevtronCommandRequests: ExternalController['planCommand'] = (snapshot, command) => {
   const { object } = snapshot;
-  const baseRequests = baseController.steer(snapshot, command);
+  const baseRequests = baseController.planCommand(snapshot, command);
   if (!baseRequests.ok) return baseRequests;
   if (!usesCanaryStrategy(object) && (command === 'abort' || command === 'promote'))
     return problem(
@@ -75,5 +75,5 @@ export const devtronController: ExternalController = {
     getCurrentPodHash(rollout) !== '' &&
     getStringAtPointer(rollout, '/status/phase') === '' &&
     getStringAtPointer(rollout, '/status/stableRS') === '',
-  steer: buildDevtronCommandRequests,
+  planCommand: buildDevtronCommandRequests,
 };

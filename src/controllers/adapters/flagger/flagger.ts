@@ -33,7 +33,7 @@ const getApexServiceName = (snapshot: ControllerSnapshot): string =>
   getStringAtPointer(snapshot.object, '/spec/service/name') || getTargetDeploymentRef(snapshot).name;
 
 /** Flagger has no abort command. Setting `failedChecks` to the threshold makes it roll back at its next interval. */
-const buildAbortRequests = (snapshot: ControllerSnapshot): ReturnType<ExternalController['steer']> => {
+const buildAbortRequests = (snapshot: ControllerSnapshot): ReturnType<ExternalController['planCommand']> => {
   const { ref, object } = snapshot;
   if (isPromotionInProgress(snapshot) || isAnalysisSkipped(object))
     return problem('Flagger cannot abort a promotion. When it has finished, release the previous image');
@@ -52,7 +52,7 @@ const buildAbortRequests = (snapshot: ControllerSnapshot): ReturnType<ExternalCo
   return ok(requests);
 };
 
-const buildFlaggerCommandRequests: ExternalController['steer'] = (snapshot, command) => {
+const buildFlaggerCommandRequests: ExternalController['planCommand'] = (snapshot, command) => {
   const gate = describePendingGate(snapshot);
   const gateProblem = problem(`Flagger is waiting for ${gate}, which only the webhook's server can approve`);
   if (command === 'abort') return buildAbortRequests(snapshot);
@@ -71,7 +71,7 @@ const buildFlaggerCommandRequests: ExternalController['steer'] = (snapshot, comm
  * Without `spec.provider`, stalled weights are only a warning, because Flagger ignores the weights if it runs with the
  * kubernetes provider.
  */
-const checkAnalysisCanFinish: ExternalController['obstacles'] = (snapshot) => {
+const checkAnalysisCanFinish: ExternalController['checkCanStart'] = (snapshot) => {
   const stallReason = explainStalledWeights(snapshot.object);
   if (stallReason === null) return [];
   const message = `The release would never finish, because ${stallReason}`;
@@ -86,7 +86,7 @@ const checkAnalysisCanFinish: ExternalController['obstacles'] = (snapshot) => {
   ];
 };
 
-const checkCanaryReadyForRelease: ExternalController['obstacles'] = (snapshot) => {
+const checkCanaryReadyForRelease: ExternalController['checkCanStart'] = (snapshot) => {
   const kind = getStringAtPointer(snapshot.object, '/spec/targetRef/kind');
   if (kind !== 'Deployment')
     return [
@@ -145,13 +145,13 @@ export const flaggerController: ExternalController = {
   // During a promotion the canary's pods have traffic, so they would serve the next image without any analysis.
   startsWhilePromoting: false,
   owns: () => true,
-  holder: (snapshot) => getTargetDeploymentRef(snapshot),
-  reads: (snapshot) => [getPrimaryDeploymentRef(snapshot)],
-  details: (snapshot) => [getWarningEventListRef(snapshot)],
-  obstacles: checkCanaryReadyForRelease,
-  steps: ({ object }) => buildFlaggerSteps(object),
+  getTemplateOwner: (snapshot) => getTargetDeploymentRef(snapshot),
+  listReads: (snapshot) => [getPrimaryDeploymentRef(snapshot)],
+  listOptionalReads: (snapshot) => [getWarningEventListRef(snapshot)],
+  checkCanStart: checkCanaryReadyForRelease,
+  listSteps: ({ object }) => buildFlaggerSteps(object),
   paceMs: ({ object }) => getAnalysisIntervalMs(object),
-  arms: (snapshot) => ({
+  readVersions: (snapshot) => ({
     stable: {
       owner: getCachedObject(snapshot.cache, getPrimaryDeploymentRef(snapshot)),
       deployment: getPrimaryDeploymentRef(snapshot).name,
@@ -163,15 +163,16 @@ export const flaggerController: ExternalController = {
       service: `${getApexServiceName(snapshot)}-canary`,
     },
   }),
-  route: (snapshot) => getStringAtPointer(snapshot.object, '/spec/ingressRef/name') || getApexServiceName(snapshot),
-  baseline: readStatusBaseline,
+  getRoutePlaceholder: (snapshot) =>
+    getStringAtPointer(snapshot.object, '/spec/ingressRef/name') || getApexServiceName(snapshot),
+  readBaseline: readStatusBaseline,
   mayHaveMissed: mayHaveUndetectedChange,
-  markFor: (_snapshot, _images, id) => id,
+  buildRevisionAnnotation: (_snapshot, _images, id) => id,
   read: (snapshot, revision) => {
     const status = readFlaggerReleaseStatus(snapshot, revision);
     return isTrueAtPointer(snapshot.object, '/spec/suspend') ? { ...status, wait: 'paused' } : status;
   },
-  steer: buildFlaggerCommandRequests,
+  planCommand: buildFlaggerCommandRequests,
   undo: (snapshot, command) => {
     if (command === 'pause') return buildSpecFlagPatch(snapshot, 'suspend', false);
     if (command === 'promote') return buildSpecFlagPatch(snapshot, 'skipAnalysis', false);

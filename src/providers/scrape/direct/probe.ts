@@ -162,7 +162,7 @@ const canScrapesSkewRequestCount = async (
   for (let at = 0; at < MAX_PROBE_SCRAPES; at += 1) {
     const response = await reader.read(endpoint, signal);
     if (response.kind !== 'answer') return true;
-    const sample = counters.sample(query, [{ ...response, endpoint, at }]);
+    const sample = counters.buildSample(query, [{ ...response, endpoint, at }]);
     const count = isCounterSample(sample)
       ? listRequestCountSeries(sample).reduce((sum, counter) => sum + getLastSeriesPoint(counter)[1], 0)
       : 0;

@@ -22,7 +22,7 @@ export interface MirroredRule {
   /** JSON Patch tests that the canary's mirror entry has not moved. */
   readonly identity: readonly PatchOperation[];
   /** Builds the operations that add the canary's mirror entry or change its share. */
-  readonly put: (share: BasisPoints) => readonly PatchOperation[];
+  readonly setShare: (share: BasisPoints) => readonly PatchOperation[];
   /** The operations that remove the canary's mirror entry, if the rule has one. */
   readonly remove: readonly PatchOperation[];
 }
@@ -31,7 +31,7 @@ export interface MirroredRule {
 export interface MirrorAdapter {
   /** Explains why the route cannot mirror requests. Returns null if it can. */
   readonly describeObstacle: (object: KubeObject, service: string) => string | null;
-  readonly rules: (object: KubeObject, service: string, canaryService: string) => readonly MirroredRule[];
+  readonly listRules: (object: KubeObject, service: string, canaryService: string) => readonly MirroredRule[];
 }
 
 interface MirroredRoute {
@@ -58,7 +58,7 @@ export const withTrafficMirroring = (router: TrafficRouter, adapter: MirrorAdapt
     if (target.mirrors !== true || service === null || canaryService === null) return [];
     return listExistingRoutes(cache, target).map((route) => ({
       ...route,
-      rules: adapter.rules(route.object, service, canaryService),
+      rules: adapter.listRules(route.object, service, canaryService),
     }));
   };
   /** Adds operations that set mirroring to 0%. A deferred rollback is sent later, so it also covers mirrors at 0%. */
@@ -71,7 +71,7 @@ export const withTrafficMirroring = (router: TrafficRouter, adapter: MirrorAdapt
     for (const { ref, rules } of listMirroredRoutes(cache, target)) {
       const operations = rules
         .filter(({ share }) => share !== null && (isDeferred || share !== 0))
-        .flatMap((rule) => [...rule.identity, ...rule.put(0)]);
+        .flatMap((rule) => [...rule.identity, ...rule.setShare(0)]);
       requests = mergeOperationsIntoPatch(requests, ref, [buildFencingTokenTest(ref, guard.wayBack)], operations);
     }
     return requests;
@@ -88,20 +88,20 @@ export const withTrafficMirroring = (router: TrafficRouter, adapter: MirrorAdapt
       }
       return findings;
     },
-    current: (cache, target, original) => {
-      const traffic = router.current(cache, target, original);
+    readTraffic: (cache, target, original) => {
+      const traffic = router.readTraffic(cache, target, original);
       const shares = listMirroredRoutes(cache, target).flatMap(({ rules }) => rules.map(({ share }) => share ?? 0));
       return traffic.ok ? ok({ ...traffic.value, mirror: Math.max(0, ...shares) }) : traffic;
     },
-    plan: (cache, target, desiredTraffic, guard, original) => {
-      const weightRequests = router.plan(cache, target, { ...desiredTraffic, mirror: 0 }, guard, original);
+    planTraffic: (cache, target, desiredTraffic, guard, original) => {
+      const weightRequests = router.planTraffic(cache, target, { ...desiredTraffic, mirror: 0 }, guard, original);
       if (!weightRequests.ok) return weightRequests;
       let requests = weightRequests.value;
       for (const { ref, object, rules } of listMirroredRoutes(cache, target)) {
         const guards = [...buildUnchangedSpecTests(object), buildFencingTokenTest(ref, guard.holder)];
         const operations = rules
           .filter(({ share }) => share !== desiredTraffic.mirror)
-          .flatMap((rule) => rule.put(desiredTraffic.mirror));
+          .flatMap((rule) => rule.setShare(desiredTraffic.mirror));
         requests = mergeOperationsIntoPatch(requests, ref, guards, operations);
       }
       return ok(requests);

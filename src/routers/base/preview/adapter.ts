@@ -9,7 +9,7 @@ import type { UserRoute } from '../sibling/adapter.ts';
 import type { ServiceNames } from '../weighted/adapter.ts';
 
 /** Returns the host and path at which a route exposes the Service, or null if the route has no host. */
-export type FindPublicAddress = PreviewCapability['address'];
+export type FindPublicAddress = PreviewCapability['findPublicAddress'];
 
 /**
  * A field that references a Service: its JSON Pointer, its current value, and a function that builds the value for
@@ -40,9 +40,9 @@ export interface PreviewRouteAdapter {
    */
   readonly conditionAnnotation?: string;
   /** Lists the fields of a preview route that reference a Service. */
-  readonly names: (copy: KubeObject) => readonly ServiceNameField[];
+  readonly listServiceFields: (copy: KubeObject) => readonly ServiceNameField[];
   /** Reads the preview route's status. Returns null if the route is accepted or has no status. */
-  readonly status?: (route: { readonly ref: ObjectRef; readonly object: KubeObject }) => Verification | null;
+  readonly readStatus?: (route: { readonly ref: ObjectRef; readonly object: KubeObject }) => Verification | null;
 }
 
 /** A preview rule that the rollout inserted into the user's route. */
@@ -54,7 +54,7 @@ export interface PreviewRule {
   readonly service: string | null;
   /** JSON Patch tests that the preview rule has not moved. */
   readonly identity: readonly PatchOperation[];
-  readonly point: (service: string) => readonly PatchOperation[];
+  readonly pointAtService: (service: string) => readonly PatchOperation[];
   readonly remove: readonly PatchOperation[];
 }
 
@@ -80,9 +80,9 @@ export interface PreviewRulesAdapter {
    * Lists this rollout's preview rules, in order. `preview` is their target Service, which is the canary Service if the
    * `match` input is set.
    */
-  readonly rules: (object: KubeObject, service: string, preview: string, cohort?: Cohort) => readonly PreviewRule[];
+  readonly listRules: (object: KubeObject, service: string, preview: string, cohort?: Cohort) => readonly PreviewRule[];
   /** Lists the field paths of the preview rules for display, such as `spec.http[NAME]`. */
-  readonly fields: (object: KubeObject, service: string) => readonly string[];
+  readonly listWrittenFields: (object: KubeObject, service: string) => readonly string[];
 }
 
 /** Builds the `ServiceNames` needed to read only a route's preview rules. */

@@ -30,7 +30,7 @@ import type { FindPublicAddress } from './adapter.ts';
 export interface PreviewFieldsAdapter {
   readonly open: (cohort: Cohort) => readonly RouteFieldValue[];
   /** Returns field values that match no request. They can safely overwrite any current value. */
-  readonly closed: (cohort: Cohort) => readonly RouteFieldValue[];
+  readonly listClosedFields: (cohort: Cohort) => readonly RouteFieldValue[];
   readonly address?: FindPublicAddress;
   /** Explains why the router cannot match this cohort's header or cookie. Returns null if it can. */
   readonly describeObstacle: (cohort: Cohort) => string | null;
@@ -50,14 +50,14 @@ export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFieldsA
   ): readonly { readonly ref: ObjectRef; readonly copy: KubeObject | null }[] =>
     target.preview === undefined
       ? []
-      : (router.creates?.(target) ?? []).map((ref) => ({ ref, copy: getCachedObject(cache, ref) }));
+      : (router.listCreatedObjects?.(target) ?? []).map((ref) => ({ ref, copy: getCachedObject(cache, ref) }));
   const addPreviewRollback = (
     weightRequests: readonly WriteRequest[],
     { cache, target, guard }: { readonly cache: ObjectCache; readonly target: Target; readonly guard: FencingGuard },
     isDeferred: boolean,
   ): readonly WriteRequest[] => {
     if (target.preview === undefined) return weightRequests;
-    const disabledFields = adapter.closed(target.preview.cohort);
+    const disabledFields = adapter.listClosedFields(target.preview.cohort);
     const operations = disabledFields.map(([pointer, value]) => buildAddOperation(pointer, value));
     let requests = weightRequests;
     for (const { ref, copy } of listCanaryCopies(cache, target)) {
@@ -70,7 +70,7 @@ export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFieldsA
   return {
     ...router,
     abilities: { ...router.abilities, header: true, cookie: true },
-    preview: { permissions: [], ownPod: false, address: adapter.address ?? (() => null) },
+    preview: { permissions: [], ownPod: false, findPublicAddress: adapter.address ?? (() => null) },
     check: (cache, target, original) => {
       const findings = router.check(cache, target, original);
       if (original !== undefined || target.preview === undefined) return findings;
@@ -79,18 +79,18 @@ export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFieldsA
       if (reason === null) return findings;
       return [...findings, ...target.routes.map((ref) => buildPreviewUnsupportedFinding(ref, reason, cohort))];
     },
-    current: (cache, target, original) => {
-      const traffic = router.current(cache, target, original);
+    readTraffic: (cache, target, original) => {
+      const traffic = router.readTraffic(cache, target, original);
       const cohort = target.preview?.cohort;
       if (!traffic.ok || cohort === undefined) return traffic;
       const isOpen = listCanaryCopies(cache, target).every(({ copy }) => hasFieldValues(copy, adapter.open(cohort)));
       return ok({ ...traffic.value, cohort: isOpen ? cohort : null });
     },
-    plan: (cache, target, desiredTraffic, guard, original) => {
-      const weightRequests = router.plan(cache, target, { ...desiredTraffic, cohort: null }, guard, original);
+    planTraffic: (cache, target, desiredTraffic, guard, original) => {
+      const weightRequests = router.planTraffic(cache, target, { ...desiredTraffic, cohort: null }, guard, original);
       const cohort = target.preview?.cohort;
       if (!weightRequests.ok || cohort === undefined) return weightRequests;
-      const desiredFields = desiredTraffic.cohort === null ? adapter.closed(cohort) : adapter.open(cohort);
+      const desiredFields = desiredTraffic.cohort === null ? adapter.listClosedFields(cohort) : adapter.open(cohort);
       let requests = weightRequests.value;
       for (const { ref, copy } of listCanaryCopies(cache, target)) {
         const operations: PatchOperation[] = [];

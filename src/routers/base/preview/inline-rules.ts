@@ -35,7 +35,7 @@ const buildRetargetRulesOperations = (
 ): readonly PatchOperation[] =>
   rules
     .filter((rule) => rule.service !== null && (isDeferred || rule.service !== service))
-    .flatMap((rule) => [...rule.identity, ...rule.point(service)]);
+    .flatMap((rule) => [...rule.identity, ...rule.pointAtService(service)]);
 
 const doesPreviewTargetService = ({ rules }: RouteWithPreviewRules, service: string): boolean =>
   rules.length > 0 && rules.every((rule) => rule.service === null || rule.service === service);
@@ -46,7 +46,7 @@ const doesPreviewTargetService = ({ rules }: RouteWithPreviewRules, service: str
  */
 export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAdapter): TrafficRouter => {
   const readPreviewRules = (object: KubeObject, target: Target): readonly PreviewRule[] =>
-    adapter.rules(object, target.service ?? '', findCohortService(target) ?? '', target.preview?.cohort);
+    adapter.listRules(object, target.service ?? '', findCohortService(target) ?? '', target.preview?.cohort);
   const readRoutes = (cache: ObjectCache, target: Target): readonly RouteWithPreviewRules[] => {
     if (findCohortService(target) === null || target.service === null) return [];
     return listExistingRoutes(cache, target).map((route) => ({
@@ -86,7 +86,7 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
   return {
     ...router,
     abilities: { ...router.abilities, header: true, cookie: true },
-    preview: { permissions: [], ownPod: true, address: adapter.address ?? (() => null) },
+    preview: { permissions: [], ownPod: true, findPublicAddress: adapter.address ?? (() => null) },
     check: (cache, target, original) => {
       const findings = [...router.check(cache, target, original)];
       const { preview, service } = target;
@@ -98,15 +98,15 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
       }
       return findings;
     },
-    current: (cache, target, original) => {
-      const traffic = router.current(cache, target, original);
+    readTraffic: (cache, target, original) => {
+      const traffic = router.readTraffic(cache, target, original);
       const previewService = findCohortService(target);
       if (!traffic.ok || previewService === null) return traffic;
       const isOpen = readRoutes(cache, target).every((route) => doesPreviewTargetService(route, previewService));
       return ok({ ...traffic.value, cohort: isOpen ? (target.preview?.cohort ?? null) : null });
     },
-    plan: (cache, target, desiredTraffic, guard, original) => {
-      const weightRequests = router.plan(cache, target, { ...desiredTraffic, cohort: null }, guard, original);
+    planTraffic: (cache, target, desiredTraffic, guard, original) => {
+      const weightRequests = router.planTraffic(cache, target, { ...desiredTraffic, cohort: null }, guard, original);
       const { service } = target;
       const previewService = findCohortService(target);
       if (!weightRequests.ok || previewService === null || service === null) return weightRequests;
@@ -141,11 +141,14 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
       addPreviewRollback(router.planDeferredRollback(cache, target, guard), { cache, target, guard }, true),
     restore: (cache, target, original, guard) =>
       addPreviewRuleRemoval(router.restore(cache, target, original, guard), cache, target, guard),
-    fields: (cache, target) => {
-      const weightFields = router.fields(cache, target);
+    listWrittenFields: (cache, target) => {
+      const weightFields = router.listWrittenFields(cache, target);
       const fieldsByRoute = readRoutes(cache, target).map(({ ref, object }) => {
         const key = toCacheKey(ref);
-        return [key, [...(weightFields[key] ?? []), ...adapter.fields(object, target.service ?? '')]] as const;
+        return [
+          key,
+          [...(weightFields[key] ?? []), ...adapter.listWrittenFields(object, target.service ?? '')],
+        ] as const;
       });
       return { ...weightFields, ...Object.fromEntries(fieldsByRoute) };
     },

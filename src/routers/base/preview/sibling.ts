@@ -87,7 +87,7 @@ const listPreviewPairs = (
 };
 
 const doesPreviewTargetService = ({ adapter, copy }: PreviewPair, service: string): boolean => {
-  const names = copy === null ? [] : adapter.names(copy);
+  const names = copy === null ? [] : adapter.listServiceFields(copy);
   return names.length > 0 && names.every(([, name]) => name === service);
 };
 
@@ -118,7 +118,9 @@ const buildRetargetPreviewPatch = (
   buildJsonPatchRequest(copyRef, [
     buildFencingTokenTest(copyRef, token),
     ...conditionTests,
-    ...adapter.names(copy).map(([pointer, , naming]) => buildAddOperation(pointer, naming?.(service) ?? service)),
+    ...adapter
+      .listServiceFields(copy)
+      .map(([pointer, , naming]) => buildAddOperation(pointer, naming?.(service) ?? service)),
   ]);
 
 /**
@@ -159,7 +161,7 @@ const verifyPreviewRoute = (pair: PreviewPair, service: string): Verification | 
   const { adapter, copyRef, copy } = pair;
   if (copy === null || !doesPreviewTargetService(pair, service))
     return { kind: 'pending', waitingFor: `${formatObjectRef(copyRef)} to route to Service ${service}` };
-  return adapter.status?.({ ref: copyRef, object: copy }) ?? null;
+  return adapter.readStatus?.({ ref: copyRef, object: copy }) ?? null;
 };
 
 const listPreviewPermissions = (
@@ -227,24 +229,24 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
     preview: {
       permissions: listPreviewPermissions(router.kinds, adapters),
       ownPod: true,
-      address: (object, service) =>
+      findPublicAddress: (object, service) =>
         adapters.find(({ handlesKind }) => handlesKind(object))?.address?.(object, service) ?? null,
     },
     // Auto-detection skips routes that this action created, because an orphaned preview route also routes to stable.
-    candidates: (objects, service) =>
-      router.candidates(
+    selectRoutes: (objects, service) =>
+      router.selectRoutes(
         objects.filter(({ metadata }) => metadata.labels?.[MANAGED_BY_LABEL] !== MANAGED_BY_VALUE),
         service,
       ),
-    creates: (target) => [...(router.creates?.(target) ?? []), ...listPreviewRouteRefs(target)],
-    reads: (target) => [...router.reads(target), ...listPreviewRouteRefs(target)],
+    listCreatedObjects: (target) => [...(router.listCreatedObjects?.(target) ?? []), ...listPreviewRouteRefs(target)],
+    listReads: (target) => [...router.listReads(target), ...listPreviewRouteRefs(target)],
     check: (cache, target, original) => {
       const findings = router.check(cache, target, original);
       if (original !== undefined || target.preview === undefined) return findings;
       return [...findings, ...checkPreviewSupport(adapters, cache, target, target.preview.cohort)];
     },
-    current: (cache, target, original) => {
-      const traffic = router.current(cache, target, original);
+    readTraffic: (cache, target, original) => {
+      const traffic = router.readTraffic(cache, target, original);
       const previewService = findCohortService(target);
       if (!traffic.ok || previewService === null) return traffic;
       const isOpen = listPairs(cache, target).every(
@@ -252,8 +254,8 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
       );
       return ok({ ...traffic.value, cohort: isOpen ? (target.preview?.cohort ?? null) : null });
     },
-    plan: (cache, target, desiredTraffic, guard, original) => {
-      const weightRequests = router.plan(cache, target, { ...desiredTraffic, cohort: null }, guard, original);
+    planTraffic: (cache, target, desiredTraffic, guard, original) => {
+      const weightRequests = router.planTraffic(cache, target, { ...desiredTraffic, cohort: null }, guard, original);
       const { service } = target;
       const previewService = findCohortService(target);
       if (!weightRequests.ok || previewService === null || service === null) return weightRequests;
@@ -301,8 +303,8 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
       const verifications = listPairs(cache, target).flatMap((pair) => verifyPreviewRoute(pair, previewService) ?? []);
       return selectWeakestVerification([...verifications, weightVerification]) ?? weightVerification;
     },
-    fields: (cache, target) => ({
-      ...router.fields(cache, target),
+    listWrittenFields: (cache, target) => ({
+      ...router.listWrittenFields(cache, target),
       ...Object.fromEntries(listPreviewRouteRefs(target).map((ref) => [toCacheKey(ref), ['spec']])),
     }),
   };

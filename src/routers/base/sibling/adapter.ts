@@ -69,7 +69,7 @@ export interface SiblingRouteAdapter {
     service: string,
   ) => Result<readonly RouteLocation[], string>;
   /** Lists the names of all the object's backends, for messages. */
-  readonly backends: (object: KubeObject) => readonly string[];
+  readonly listBackends: (object: KubeObject) => readonly string[];
   /**
    * Returns true if the object routes to the Service in any way, including as a default or unweighted backend. If it
    * returns null, the object's list of locations decides.

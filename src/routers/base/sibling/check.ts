@@ -26,7 +26,7 @@ const checkRouteBeforeRollout = (
   const locations = adapter.findLocations(route.object, target.namespace, target.service);
   if (!locations.ok) return [createRouteFinding('route-unreadable', route, `: ${locations.problem}`)];
   if (locations.value.length > 0) return [];
-  return [buildNoStableBackendFinding(route, target.service, adapter.backends(route.object))];
+  return [buildNoStableBackendFinding(route, target.service, adapter.listBackends(route.object))];
 };
 
 const checkRouteDuringRollout = (

@@ -131,8 +131,8 @@ export const createSiblingRouter = (definition: SiblingRouterDefinition): Traffi
     writes,
     abilities: buildSiblingRouterCapabilities(definition),
     permissions: listSiblingRouterPermissions(adapter),
-    creates: listCopyRefs,
-    candidates: (objects, service) =>
+    listCreatedObjects: listCopyRefs,
+    selectRoutes: (objects, service) =>
       objects
         .filter((object) => isDetectableRouteToService(object, adapter, service.namespace, service.name))
         .map((object) => toRouteRef(object, adapter.kind, service.namespace)),
@@ -145,13 +145,13 @@ export const createSiblingRouter = (definition: SiblingRouterDefinition): Traffi
       const locations = adapter.findLocations(object, service.namespace, service.name);
       return locations.ok ? locations.value.length > 0 : specMentionsService(object, service);
     },
-    reads: (target) => {
+    listReads: (target) => {
       const refs = [...target.routes, ...listCopyRefs(target)];
       const [firstRoute] = target.routes;
       return adapter.readsSiblings && firstRoute !== undefined ? [...refs, buildSameKindListRef(firstRoute)] : refs;
     },
     check: (cache, target, original) => checkSiblingRoutes(cache, target, adapter, original),
-    original: (cache, target) =>
+    recordOriginal: (cache, target) =>
       Object.fromEntries(
         listSiblingPairs(cache, target, adapter).map(({ ref, userRoute }) => {
           const locations =
@@ -159,7 +159,7 @@ export const createSiblingRouter = (definition: SiblingRouterDefinition): Traffi
           return [toCacheKey(ref), serializeRouteLocations(locations?.ok === true ? locations.value : [])];
         }),
       ),
-    current: (cache, target, original) => {
+    readTraffic: (cache, target, original) => {
       const targetWithServices = toTargetWithServices(target);
       if (targetWithServices === null) return problem(NO_SERVICE_REASON);
       const pairs = listSiblingPairs(cache, target, adapter);
@@ -170,7 +170,7 @@ export const createSiblingRouter = (definition: SiblingRouterDefinition): Traffi
       const share = readCommonCanaryWeight(pairs, adapter);
       return share.ok ? ok(toWeightOnlyTraffic(share.value)) : share;
     },
-    plan: (cache, target, desiredTraffic, guard, original) => {
+    planTraffic: (cache, target, desiredTraffic, guard, original) => {
       const targetWithServices = toTargetWithServices(target);
       if (targetWithServices === null) return problem(NO_SERVICE_REASON);
       const unsupportedReason = describeUnsupportedTraffic(desiredTraffic, adapter);
@@ -209,7 +209,7 @@ export const createSiblingRouter = (definition: SiblingRouterDefinition): Traffi
         waitingFor: `the canary weight to reach ${formatWeight(desiredTraffic.canary)} (currently ${formatWeight(share.value)})`,
       };
     },
-    fields: (_cache, target) =>
+    listWrittenFields: (_cache, target) =>
       Object.fromEntries(listCopyRefs(target).map((ref) => [toCacheKey(ref), [adapter.field]])),
   };
 };

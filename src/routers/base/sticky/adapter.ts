@@ -14,7 +14,7 @@ export interface StickyRoute {
   readonly object: KubeObject;
   readonly target: Target;
   readonly cookie: StickyCookie;
-  /** The value that `StickyAdapter.original` returned before the first write. */
+  /** The value that `StickyAdapter.recordOriginal` returned before the first write. */
   readonly original: Json;
 }
 
@@ -30,7 +30,7 @@ export interface StickyAdapter {
    */
   readonly hide?: (route: StickyRoute) => KubeObject;
   /** Returns the user's original value of a field that `write` replaces. */
-  readonly original?: (route: StickyRoute) => Json;
+  readonly recordOriginal?: (route: StickyRoute) => Json;
   /** Lists the versions to which a cookie currently pins clients, regardless of the weights. */
   readonly listPinnedVersions: (route: StickyRoute) => readonly StickyVersion[];
   /** Returns true if every rule sets the cookie and routes by it, for both versions. */
@@ -48,7 +48,7 @@ export interface StickyAdapter {
   /** Builds the operations that remove all sticky session settings that `write` added. */
   readonly remove: (route: StickyRoute) => readonly PatchOperation[];
   /** Lists the fields that `write` changes, for display in a plan. */
-  readonly fields: (route: StickyRoute) => readonly string[];
+  readonly listWrittenFields: (route: StickyRoute) => readonly string[];
 }
 
 /** Reports a route that does not support sticky sessions. `reason` is a clause. */

@@ -37,7 +37,7 @@ export interface CookieRuleFormat {
    * the end.
    */
   readonly position: 'before' | 'end';
-  readonly rules: RouteAdapter['rules'];
+  readonly rules: RouteAdapter['parseRules'];
   /** Builds a copy of the rule that also matches the `Cookie` header against the pattern, and has only this backend. */
   readonly copy: (route: StickyRoute, rule: UnknownRecord, pattern: string, backend: UnknownRecord) => UnknownRecord;
   /**
@@ -49,7 +49,7 @@ export interface CookieRuleFormat {
   readonly repeatsCookie?: (route: StickyRoute) => boolean;
   readonly check: (route: StickyRoute, sources: readonly SourceRule[]) => readonly Finding[];
   /** Returns the field path of the cookie rules, for display in a plan. */
-  readonly field: (route: StickyRoute) => string;
+  readonly formatFieldPath: (route: StickyRoute) => string;
   /** Returns the field path of a rule's backend, for display in a plan. */
   readonly backendField: (rule: RouteRule, backend: Backend) => string;
 }
@@ -293,10 +293,10 @@ export const createCookieRulesAdapter = (format: CookieRuleFormat): StickyAdapte
   write: (route, shouldPin) => buildStickySessionOperations(format, route, shouldPin),
   release: (route) => buildUnpinCanaryOperations(format, route),
   remove: (route) => buildRemoveStickinessOperations(format, route),
-  fields: (route) => [
+  listWrittenFields: (route) => [
     ...listStableSourceRules(format, route).flatMap(({ rule }) =>
       listBackendsByRole(rule, 'stable').map((backend) => `${format.backendField(rule, backend)}.${format.headers}`),
     ),
-    format.field(route),
+    format.formatFieldPath(route),
   ],
 });

@@ -96,8 +96,8 @@ export const withStickySessions = (router: TrafficRouter, adapter: StickyAdapter
   return {
     ...router,
     sticky: adapter.kinds,
-    current: (cache, target, original) => {
-      const traffic = router.current(withoutCookieRules(cache, target), target, original);
+    readTraffic: (cache, target, original) => {
+      const traffic = router.readTraffic(withoutCookieRules(cache, target), target, original);
       if (!traffic.ok) return traffic;
       const pinning = readStickySessionState(adapter, listStickyRoutes(cache, target), traffic.value.canary);
       if (!pinning.ok) return pinning;
@@ -110,18 +110,18 @@ export const withStickySessions = (router: TrafficRouter, adapter: StickyAdapter
       }
       return findings;
     },
-    original: (cache, target) => {
-      const originalWeights = router.original(withoutCookieRules(cache, target), target);
+    recordOriginal: (cache, target) => {
+      const originalWeights = router.recordOriginal(withoutCookieRules(cache, target), target);
       const stickyOriginals = listStickyRoutes(cache, target).map((route) => [
         toStickyStateKey(route),
-        adapter.original?.(route) ?? null,
+        adapter.recordOriginal?.(route) ?? null,
       ]);
       return stickyOriginals.length === 0
         ? originalWeights
         : { ...asRecord(originalWeights), ...Object.fromEntries(stickyOriginals) };
     },
-    plan: (cache, target, desiredTraffic, guard, original) => {
-      const weightRequests = router.plan(
+    planTraffic: (cache, target, desiredTraffic, guard, original) => {
+      const weightRequests = router.planTraffic(
         withoutCookieRules(cache, target),
         target,
         withoutStickiness(desiredTraffic),
@@ -168,11 +168,11 @@ export const withStickySessions = (router: TrafficRouter, adapter: StickyAdapter
         return verification;
       return { kind: 'pending', waitingFor: `sticky sessions to ${desiredTraffic.sticky === true ? 'start' : 'end'}` };
     },
-    fields: (cache, target) => {
-      const weightFields = router.fields(withoutCookieRules(cache, target), target);
+    listWrittenFields: (cache, target) => {
+      const weightFields = router.listWrittenFields(withoutCookieRules(cache, target), target);
       const fieldsByRoute = listStickyRoutes(cache, target).map((route) => {
         const key = toCacheKey(route.ref);
-        return [key, [...(weightFields[key] ?? []), ...adapter.fields(route)]] as const;
+        return [key, [...(weightFields[key] ?? []), ...adapter.listWrittenFields(route)]] as const;
       });
       return { ...weightFields, ...Object.fromEntries(fieldsByRoute) };
     },

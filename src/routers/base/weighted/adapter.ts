@@ -119,7 +119,7 @@ export interface SumLimits extends BackendCountLimit {
   readonly sum: {
     readonly total: 100;
     /**
-     * The number of decimal places that a weight may have. The adapter's `rules` must parse the same number (see
+     * The number of decimal places that a weight may have. The adapter's `parseRules` must parse the same number (see
      * `BackendListFormat` in `entries.ts`).
      */
     readonly decimals: 0 | 1 | 2;
@@ -145,7 +145,7 @@ export interface RouteAdapter {
    * Parses every rule of the route that can split requests. On failure, the message is a clause that follows the
    * object's name.
    */
-  readonly rules: (object: KubeObject, serviceNames: ServiceNames) => Result<readonly RouteRule[], string>;
+  readonly parseRules: (object: KubeObject, serviceNames: ServiceNames) => Result<readonly RouteRule[], string>;
   /**
    * Returns true if the object's class or annotations assign it to this router. It is needed if several routers use the
    * same kind.
@@ -216,9 +216,9 @@ export interface RouteAdapter {
    * Reads the controller's status for the route. Returns null if the route is accepted or has no status. A `reached`
    * result sets a lower verification level than the router's default.
    */
-  readonly status?: (route: WeightedRoute) => Verification | null;
+  readonly readStatus?: (route: WeightedRoute) => Verification | null;
   /** Lists the paths of the fields that the rollout writes in a rule, for display in a plan. */
-  readonly fields: (rule: RouteRule, serviceNames: ServiceNames, isScaled: boolean) => readonly string[];
+  readonly listWrittenFields: (rule: RouteRule, serviceNames: ServiceNames, isScaled: boolean) => readonly string[];
 }
 
 /** Finds a route's adapter by kind and API group, because several groups use the same kind names. */

@@ -39,7 +39,7 @@ export interface BackendListFormat {
   /** The name of the backend's field that holds its weight. */
   readonly weight: string;
   /** Returns the effective weight of a backend that has no weight field, given the explicit weights in its list. */
-  readonly absent: (written: readonly (number | null)[]) => number;
+  readonly getDefaultWeight: (written: readonly (number | null)[]) => number;
   /**
    * The number of decimal places in a weight, which must match the adapter's `limits`. If unset, weights are integers.
    */
@@ -68,11 +68,11 @@ export const buildBackendIdentityTests = (
   });
 
 /** A list format in which a backend without a weight has weight 1. */
-export const DEFAULT_WEIGHT_ONE: BackendListFormat = { weight: 'weight', absent: () => 1 };
+export const DEFAULT_WEIGHT_ONE: BackendListFormat = { weight: 'weight', getDefaultWeight: () => 1 };
 /** A list format in which a backend without a weight gets all traffic if it is the only one, and otherwise none. */
 export const DEFAULT_WEIGHT_ZERO_UNLESS_ALONE: BackendListFormat = {
   weight: 'weight',
-  absent: (written) => (written.length === 1 ? 1 : 0),
+  getDefaultWeight: (written) => (written.length === 1 ? 1 : 0),
 };
 
 /**
@@ -83,7 +83,7 @@ export const parseBackendList = (
   list: unknown,
   listPointer: string,
   describeBackend: (entry: UnknownRecord) => BackendDescription | null,
-  { weight, absent, decimals }: BackendListFormat = DEFAULT_WEIGHT_ONE,
+  { weight, getDefaultWeight, decimals }: BackendListFormat = DEFAULT_WEIGHT_ONE,
 ): readonly Backend[] | null => {
   if (!Array.isArray(list) || !list.every(isRecord)) return null;
   const weights = list.map((entry) => entry[weight] ?? null);
@@ -104,7 +104,7 @@ export const parseBackendList = (
       pair,
       at: entryPointer,
       weightAt: `${entryPointer}/${weight}`,
-      weight: writtenWeights[index] ?? absent(writtenWeights),
+      weight: writtenWeights[index] ?? getDefaultWeight(writtenWeights),
       written: writtenWeights[index] ?? null,
       key: `${key}#${occurrence}`,
       identity: buildBackendIdentityTests(fields, entryPointer, identity),
@@ -149,7 +149,7 @@ export const buildRemoveBackendOperations: RouteAdapter['remove'] = (_rule, { at
 export const createBackendListWriters = (
   serviceField: string,
   formatListPath: (rule: RouteRule) => string,
-): Pick<RouteAdapter, 'insert' | 'remove' | 'rename' | 'fields'> => {
+): Pick<RouteAdapter, 'insert' | 'remove' | 'rename' | 'listWrittenFields'> => {
   const formatEntrySelector = (name: string | null): string =>
     serviceField === 'name' ? `[${name}]` : `[${serviceField}=${name}]`;
   return {
@@ -161,7 +161,7 @@ export const createBackendListWriters = (
     ],
     remove: buildRemoveBackendOperations,
     rename: ({ at }, { service }) => (service === null ? [] : [buildAddOperation(`${at}/${serviceField}`, service)]),
-    fields: (rule, { service, canaryService }, isScaled) => {
+    listWrittenFields: (rule, { service, canaryService }, isScaled) => {
       const list = formatListPath(rule);
       return [
         `${list}${formatEntrySelector(canaryService)}`,

@@ -323,6 +323,6 @@ export const withCanaryBackendsAdded = (
     if (change.ok) changes.push(change.value);
   }
   const object = applyPendingPatches(buildForwardRoutePatch(route, adapter, serviceNames, holderToken, changes), route);
-  const rules = adapter.rules(object, serviceNames);
+  const rules = adapter.parseRules(object, serviceNames);
   return rules.ok ? { ...route, object, rules: rules.value } : route;
 };

@@ -57,7 +57,7 @@ import {
 const listWrittenRouteFields = (route: WeightedRoute, adapter: RouteAdapter, target: Target): readonly string[] =>
   route.rules.filter(hasStableBackend).flatMap((rule) => {
     const { factor } = recordOriginalRuleWeights(rule, getWeightLimits(adapter, route.object));
-    return adapter.fields(rule, target, (factor ?? 1) > 1);
+    return adapter.listWrittenFields(rule, target, (factor ?? 1) > 1);
   });
 
 /** Builds the `ServiceNames` for reading a route outside a rollout, when there is no canary Service. */
@@ -74,12 +74,12 @@ export const toServiceNames = ({ namespace, name, subsets }: StableService): Ser
  * route that cannot be parsed counts if it names the Service.
  */
 export const doesRouteSendTrafficToStable = (
-  adapter: Pick<RouteAdapter, 'rules' | 'routesOutsideRules'>,
+  adapter: Pick<RouteAdapter, 'parseRules' | 'routesOutsideRules'>,
   object: KubeObject,
   service: StableService,
 ): boolean => {
   const serviceNames = toServiceNames(service);
-  const rules = adapter.rules(object, serviceNames);
+  const rules = adapter.parseRules(object, serviceNames);
   const hasWeightedStableBackend =
     rules.ok && rules.value.some((rule) => listBackendsByRole(rule, 'stable').some(({ weight }) => weight > 0));
   const routesOutsideRules = adapter.routesOutsideRules?.(object, serviceNames) ?? null;
@@ -95,12 +95,12 @@ export interface WeightedRouterDefinition {
   readonly unsplit?: readonly UnsplittableKindAdapter[];
   readonly rung: RouterCapabilities['rung'];
   readonly settleMs: RouterCapabilities['settleMs'];
-  readonly settleOf?: (routes: readonly WeightedRoute[]) => number;
+  readonly getSettleMs?: (routes: readonly WeightedRoute[]) => number;
   readonly writes: TrafficRouter['writes'];
   /** RBAC permissions that the router needs in addition to those for its route kinds. */
   readonly permissions?: readonly Permission[];
   /** Lists the other objects that `checkRelated` needs. Keep the list short, because every poll reads them too. */
-  readonly reads?: (target: Target) => readonly ReadRef[];
+  readonly listRelatedReads?: (target: Target) => readonly ReadRef[];
   /** Runs the checks that need more than the route itself, both before the first write and during the rollout. */
   readonly checkRelated?: (cache: ObjectCache, target: Target) => readonly Finding[];
 }
@@ -205,7 +205,7 @@ const planRouteRestore = (
 
 /** Creates a router for route kinds that hold their backends' weights, from one adapter for each kind. */
 export const createWeightedRouter = (definition: WeightedRouterDefinition): TrafficRouter => {
-  const { name, title, adapters, unsplit = [], rung, writes, settleOf } = definition;
+  const { name, title, adapters, unsplit = [], rung, writes, getSettleMs } = definition;
   const kinds = adapters.map(({ kind }) => kind);
   const findAdapter: FindRouteAdapter = (route) =>
     adapters.find(({ kind }) => kind.kind === route.kind && getApiGroup(kind) === getApiGroup(route)) ?? null;
@@ -217,12 +217,12 @@ export const createWeightedRouter = (definition: WeightedRouterDefinition): Traf
     writes,
     abilities: buildWeightedRouterCapabilities(definition),
     permissions: [...listRouteKindPermissions(kinds), ...(definition.permissions ?? [])],
-    candidates: (objects, service) => {
+    selectRoutes: (objects, service) => {
       const refs: ObjectRef[] = [];
       for (const object of objects) {
         const adapter = findAdapter(object);
         if (adapter === null || adapter.handlesObject?.(object) === false) continue;
-        const rules = adapter.rules(object, toServiceNames(service));
+        const rules = adapter.parseRules(object, toServiceNames(service));
         if (rules.ok && rules.value.some(hasStableBackend))
           refs.push(toRouteRef(object, adapter.kind, service.namespace));
       }
@@ -235,12 +235,12 @@ export const createWeightedRouter = (definition: WeightedRouterDefinition): Traf
       if (adapter === null || adapter.handlesObject?.(object) === false) return null;
       return doesRouteSendTrafficToStable(adapter, object, service);
     },
-    reads: (target) => [...target.routes, ...(definition.reads?.(target) ?? [])],
+    listReads: (target) => [...target.routes, ...(definition.listRelatedReads?.(target) ?? [])],
     check: (cache, target, original) => [
       ...checkWeightedRoutes(findAdapter, cache, target, original),
       ...(definition.checkRelated?.(cache, target) ?? []),
     ],
-    original: (cache, target) => {
+    recordOriginal: (cache, target) => {
       // A route that cannot be parsed is saved with an empty list.
       const weightsByRoute: Record<string, Json> = Object.fromEntries(
         target.routes.map((ref) => [toCacheKey(ref), []]),
@@ -249,13 +249,13 @@ export const createWeightedRouter = (definition: WeightedRouterDefinition): Traf
         weightsByRoute[toCacheKey(route.ref)] = serializeOriginalWeights(route, getWeightLimits(adapter, route.object));
       return weightsByRoute;
     },
-    current: (cache, target, original) => {
+    readTraffic: (cache, target, original) => {
       const routes = parseAllRoutes(findAdapter, cache, target);
       if (!routes.ok) return routes;
       const share = readCurrentCanaryShare(routes.value, target, original);
       return share.ok ? ok(toWeightOnlyTraffic(share.value)) : share;
     },
-    plan: (cache, target, desiredTraffic, guard, original) => {
+    planTraffic: (cache, target, desiredTraffic, guard, original) => {
       const unsupportedReason = describeUnsupportedTraffic(desiredTraffic, adapters);
       if (unsupportedReason !== null) return problem(unsupportedReason);
       const routes = parseAllRoutes(findAdapter, cache, target);
@@ -307,13 +307,14 @@ export const createWeightedRouter = (definition: WeightedRouterDefinition): Traf
           kind: 'pending',
           waitingFor: `the canary weight to reach ${formatWeight(desiredTraffic.canary)} (currently ${formatWeight(share.value)})`,
         };
-      const verifications = routes.value.flatMap(({ adapter, route }) => adapter.status?.(route) ?? []);
+      const verifications = routes.value.flatMap(({ adapter, route }) => adapter.readStatus?.(route) ?? []);
       return selectWeakestVerification(verifications) ?? { kind: 'reached', rung };
     },
-    ...(settleOf && {
-      settleMs: (cache, target) => settleOf(listParsableRoutes(findAdapter, cache, target).map(({ route }) => route)),
+    ...(getSettleMs && {
+      settleMs: (cache, target) =>
+        getSettleMs(listParsableRoutes(findAdapter, cache, target).map(({ route }) => route)),
     }),
-    fields: (cache, target) =>
+    listWrittenFields: (cache, target) =>
       Object.fromEntries(
         listParsableRoutes(findAdapter, cache, target).map(({ adapter, route }) => [
           toCacheKey(route.ref),

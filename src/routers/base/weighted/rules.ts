@@ -32,7 +32,7 @@ export const readWeightedRoute = (
   const object = getCachedObject(cache, ref);
   if (object === null || adapter === null)
     return problem({ rule: 'route-missing', text: `${formatObjectRef(ref)} does not exist` });
-  const rules = adapter.rules(object, serviceNames);
+  const rules = adapter.parseRules(object, serviceNames);
   return rules.ok
     ? ok({ ref, object, rules: rules.value })
     : problem({ rule: 'route-unreadable', text: `${formatObjectRef(ref)}: ${rules.problem}` });

@@ -80,7 +80,7 @@ const buildEndpointSliceListRef = (target: Target): ListRef => {
 };
 
 /**
- * Lists the objects that `plan`, `progress`, `observe` and `podsExpression` need. The basic set is six reads, or seven
+ * Lists the objects that `planStage`, `readProgress`, `observe` and `podsExpression` need. The basic set is six reads, or seven
  * with pods.
  */
 export const listWorkloadReads = (target: Target, includePods: boolean): readonly ReadRef[] => {

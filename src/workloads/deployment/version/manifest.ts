@@ -13,7 +13,7 @@ import type { Json } from '../../../util/units.ts';
 import { readDiscoveryFromCache } from '../read/discovery.ts';
 import { asStringMap, type Deployment, omitKeys, toJson } from '../read/shape.ts';
 
-type ManifestWrite = ReturnType<Workload['offer']>;
+type ManifestWrite = ReturnType<Workload['planManifestWrite']>;
 
 export type ManifestVersion = Extract<RequestedVersion, { readonly kind: 'manifest' }>;
 

@@ -70,8 +70,8 @@ export const createBenchWorkload = ({
   return {
     ...deploymentWorkload,
     observe: () => ({ stable: buildReadyVersionStatus(replicas), canary: null }),
-    pods: () => [pod],
-    podsOf: () => createListRef(POD, 'shop', ''),
+    listPods: () => [pod],
+    getPodsRef: () => createListRef(POD, 'shop', ''),
     podsExpression: () => ({ stable: 'checkout-old-.+', canary: 'checkout-canary-.+' }),
   };
 };
@@ -91,7 +91,7 @@ export const createInProcessMetricsProvider = (samples: SeriesStore, now: () => 
     check: (queries, signal) => checkPrometheusQueries(runQuery, queries, signal),
     sample: (queries, from, to, signal) =>
       Promise.all(queries.map((query) => samplePrometheusQuery(runQuery, query, from, to, signal))),
-    history: async (queries, from, to, signal) =>
+    readHistory: async (queries, from, to, signal) =>
       (await Promise.all(queries.map((query) => fetchQueryHistory(runQuery, query, from, to, signal)))).flat(),
   };
 };

@@ -103,7 +103,7 @@ describe('Argo Rollouts', () => {
       pauseConditions: [{ reason: 'InconclusiveAnalysisRun' }],
       canary: { currentStepAnalysisRunStatus: { status: 'Inconclusive' } },
     };
-    expect(describeSteeringPatches(argoRolloutsController.steer(buildArgoSnapshot(status), 'resume'))).toContain(
+    expect(describeSteeringPatches(argoRolloutsController.planCommand(buildArgoSnapshot(status), 'resume'))).toContain(
       'status: /status/currentStepIndex=3',
     );
   });
@@ -120,7 +120,9 @@ describe('Argo Rollouts', () => {
     [{ nginx: { stableIngresses: ['edge'] } }],
     [{ alb: { ingresses: ['edge'] } }],
   ])('finds the route name in the trafficRouting %j', (routing) =>
-    expect(argoRolloutsController.route(buildArgoSnapshot({}, buildRoutedSpec({}, routing)))).toBe('edge'),
+    expect(argoRolloutsController.getRoutePlaceholder(buildArgoSnapshot({}, buildRoutedSpec({}, routing)))).toBe(
+      'edge',
+    ),
   );
 
   test.each([
@@ -132,7 +134,7 @@ describe('Argo Rollouts', () => {
     'with `stablePingPong: %s`, Services %j and routing %j, stable and canary are %j',
     (stablePingPong, fixedServices, routing, services) => {
       const pingPong = { pingService: 'a', pongService: 'b' };
-      const { stable, canary } = argoRolloutsController.arms(
+      const { stable, canary } = argoRolloutsController.readVersions(
         buildArgoSnapshot({ canary: { stablePingPong } }, buildRoutedSpec({ pingPong, ...fixedServices }, routing)),
       );
       expect([stable.service, canary.service]).toEqual(services);
@@ -185,13 +187,13 @@ describe('Argo Rollouts', () => {
     );
     expect([
       argoRolloutsController.read(snapshot, NEW_REVISION).phase,
-      argoRolloutsController.steer(snapshot, 'abort').ok,
+      argoRolloutsController.planCommand(snapshot, 'abort').ok,
     ]).toEqual([phase, canAbort]);
   });
 
   test('rejects `abort` after a full promotion, because Argo Rollouts would ignore it', () =>
     expect(
-      describeSteeringPatches(argoRolloutsController.steer(buildArgoSnapshot({ promoteFull: true }), 'abort')),
+      describeSteeringPatches(argoRolloutsController.planCommand(buildArgoSnapshot({ promoteFull: true }), 'abort')),
     ).toMatch(/cannot be stopped/));
 
   test('reports a `workloadRef` Deployment that runs its own pods', () => {
@@ -200,7 +202,7 @@ describe('Argo Rollouts', () => {
       { workloadRef: { kind: 'Deployment', name: 'app' } },
       buildRolloutOwnedObject('Deployment', 'app', { spec: { replicas: 2 } }),
     );
-    expect(argoRolloutsController.obstacles(snapshot)).toMatchObject([{ rule: 'argo-workload-ref-pods' }]);
+    expect(argoRolloutsController.checkCanStart(snapshot)).toMatchObject([{ rule: 'argo-workload-ref-pods' }]);
   });
 });
 
@@ -246,15 +248,15 @@ describe("Devtron's fork of Argo Rollouts", () => {
   });
 
   test('patches a Devtron Rollout without the status subresource, and cannot abort blue-green', () => {
-    expect(describeSteeringPatches(devtronController.steer(buildDevtronSnapshot({}), 'abort'))).toEqual([
+    expect(describeSteeringPatches(devtronController.planCommand(buildDevtronSnapshot({}), 'abort'))).toEqual([
       'object: /status/abort=true',
     ]);
-    expect(describeSteeringPatches(devtronController.steer(buildDevtronSnapshot({}), 'promote'))).toEqual([
+    expect(describeSteeringPatches(devtronController.planCommand(buildDevtronSnapshot({}), 'promote'))).toEqual([
       'object: /status/currentStepIndex=5',
     ]);
     expect(
       describeSteeringPatches(
-        devtronController.steer(buildDevtronSnapshot({}, { strategy: { blueGreen: {} } }), 'abort'),
+        devtronController.planCommand(buildDevtronSnapshot({}, { strategy: { blueGreen: {} } }), 'abort'),
       ),
     ).toMatch(/only with the canary/);
   });

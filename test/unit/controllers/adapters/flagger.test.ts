@@ -129,7 +129,7 @@ describe('Flagger', () => {
     [{ stepWeights: [20, 20], stepWeight: 10 }, []],
     [{ maxWeight: 50, iterations: 3 }, []],
   ])('checks whether the analysis %j can advance, and reports %j', (analysis, severities) => {
-    const findings = flaggerController.obstacles(
+    const findings = flaggerController.checkCanStart(
       buildFlaggerSnapshot('Succeeded', { spec: { provider: 'istio', analysis } }),
     );
     expect(findings).toMatchObject(severities.map((severity) => ({ rule: 'flagger-never-finishes', severity })));
@@ -147,7 +147,7 @@ describe('Flagger', () => {
   ])('derives the steps from the Canary spec %j', (spec, steps) =>
     expect(
       flaggerController
-        .steps(buildFlaggerSnapshot('', { spec }))
+        .listSteps(buildFlaggerSnapshot('', { spec }))
         .map((step) => `${step.weight}/${step.intervalMs / 1000}`)
         .join(' '),
     ).toBe(steps),
@@ -158,7 +158,7 @@ describe('Flagger', () => {
     ['Waiting', 'abort', /before its analysis/],
     ['WaitingPromotion', 'resume', /confirm-promotion webhook \(gate\)/],
   ] as const)('in the phase %s, rejects `%s` and explains why', (phase, command, expectedMessage) =>
-    expect(describeSteeringPatches(flaggerController.steer(buildFlaggerSnapshot(phase), command))).toMatch(
+    expect(describeSteeringPatches(flaggerController.planCommand(buildFlaggerSnapshot(phase), command))).toMatch(
       expectedMessage,
     ),
   );
@@ -166,7 +166,7 @@ describe('Flagger', () => {
   test('`abort` sets failedChecks to the threshold, then resumes a suspended Canary', () =>
     expect(
       describeSteeringPatches(
-        flaggerController.steer(buildFlaggerSnapshot('Progressing', { spec: { suspend: true } }), 'abort'),
+        flaggerController.planCommand(buildFlaggerSnapshot('Progressing', { spec: { suspend: true } }), 'abort'),
       ),
     ).toEqual(['status: /status/failedChecks=3', 'object: /spec/suspend=false']));
 
@@ -174,6 +174,6 @@ describe('Flagger', () => {
     ['controller-not-ready', buildFlaggerSnapshot('Initializing')],
     ['flagger-failed-promotion', buildFlaggerSnapshot('Failed', { status: { canaryWeight: 100 } })],
   ])("rejects a release while the Canary's target Deployment has all traffic (%s)", (rule, snapshot) =>
-    expect(flaggerController.obstacles(snapshot)).toMatchObject([{ severity: 'error', rule }]),
+    expect(flaggerController.checkCanStart(snapshot)).toMatchObject([{ severity: 'error', rule }]),
   );
 });

@@ -35,7 +35,11 @@ export const buildControllerSnapshot = (
 ): ControllerSnapshot => {
   const cache = { objects: new Map<string, KubeObject | null>(), lists: new Map<string, readonly KubeObject[]>() };
   const snapshot = { ref: createObjectRef(controller.kind, 'shop', 'web'), object: customResource, cache };
-  for (const ref of [controller.holder(snapshot), ...controller.reads(snapshot), ...controller.details(snapshot)]) {
+  for (const ref of [
+    controller.getTemplateOwner(snapshot),
+    ...controller.listReads(snapshot),
+    ...controller.listOptionalReads(snapshot),
+  ]) {
     const ofKind = [customResource, ...others].filter(({ kind }) => kind === ref.kind);
     if (isListRef(ref)) cache.lists.set(toCacheKey(ref), ofKind);
     else cache.objects.set(toCacheKey(ref), ofKind.find(({ metadata }) => metadata.name === ref.name) ?? null);
@@ -47,7 +51,9 @@ export const buildControllerSnapshot = (
  * Formats each patch operation like `status: /status/abort=true`. Returns the error message if the command was
  * rejected.
  */
-export const describeSteeringPatches = (result: ReturnType<ExternalController['steer']>): readonly string[] | string =>
+export const describeSteeringPatches = (
+  result: ReturnType<ExternalController['planCommand']>,
+): readonly string[] | string =>
   result.ok
     ? result.value.flatMap(({ subresource = 'object', body }) =>
         (body as readonly { op: string; path: string; value?: string }[])

@@ -387,7 +387,7 @@ describe('access reviews, logs and the service proxy', () => {
   test("reads the last lines of a container's log, with a byte limit", async () => {
     const { cluster, requests } = await startMockApiServer((_request, response) => response.end('one\ntwo\n'));
 
-    const logs = await cluster.logs(createObjectRef(POD, 'shop', 'p-1'), 'app', 20, true, signal);
+    const logs = await cluster.readLogs(createObjectRef(POD, 'shop', 'p-1'), 'app', 20, true, signal);
 
     expect(logs).toEqual({ kind: 'ok', value: 'one\ntwo\n' });
     expect(requests[0]?.line).toBe(

@@ -34,7 +34,7 @@ export const listenForCommands = (store: StateStore, shouldAcknowledge = false) 
   const controller = new AbortController();
   const receivedCommands: RolloutCommand[] = [];
   const done = (async () => {
-    for await (const command of store.commands(controller.signal)) {
+    for await (const command of store.watchCommands(controller.signal)) {
       receivedCommands.push(command);
       if (shouldAcknowledge) await store.acknowledge(command, signal);
     }

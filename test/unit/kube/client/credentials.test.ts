@@ -39,7 +39,7 @@ const getConnectError = (options: Partial<Parameters<typeof createClusterClient>
     context: null,
     environment: {},
     userAgent: 'x',
-    proxyFor: () => null,
+    findProxy: () => null,
     ...options,
   });
   return result.ok ? 'connected' : `${result.problem.rule}: ${result.problem.message}`;
@@ -384,7 +384,7 @@ describe('a proxy for the API server', () => {
 
     const result = await createTestClusterClient({
       kubeconfig,
-      proxyFor: (url) => findProxyForUrl(url, environment),
+      findProxy: (url) => findProxyForUrl(url, environment),
     }).read(SERVED_DEPLOYMENT_REF, signal);
 
     expect(result.kind).toBe('ok');
@@ -399,7 +399,7 @@ describe('a proxy for the API server', () => {
 
     const result = await createTestClusterClient({
       kubeconfig,
-      proxyFor: (url) => findProxyForUrl(url, environment),
+      findProxy: (url) => findProxyForUrl(url, environment),
     }).read(SERVED_DEPLOYMENT_REF, signal);
 
     expect(result.kind).toBe('ok');
@@ -414,7 +414,7 @@ describe('a proxy for the API server', () => {
       'proxy-url': proxy.origin,
     });
 
-    const result = await createTestClusterClient({ kubeconfig, proxyFor: () => 'http://127.0.0.1:1' }).read(
+    const result = await createTestClusterClient({ kubeconfig, findProxy: () => 'http://127.0.0.1:1' }).read(
       SERVED_DEPLOYMENT_REF,
       signal,
     );

@@ -21,7 +21,7 @@ const createFolderWithFiles = (files: Readonly<Record<string, string | Buffer>>)
 };
 
 const tryLoadKubeconfig = (options: Partial<KubeconfigOptions>) =>
-  loadKubeconfig({ kubeconfig: null, context: null, environment: {}, proxyFor: () => null, ...options });
+  loadKubeconfig({ kubeconfig: null, context: null, environment: {}, findProxy: () => null, ...options });
 const loadValidKubeconfig = (options: Partial<KubeconfigOptions>): LoadedKubeconfig => {
   const result = tryLoadKubeconfig(options);
   if (!result.ok) throw new Error(result.problem.message);

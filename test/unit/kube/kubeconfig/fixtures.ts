@@ -26,7 +26,7 @@ export const createTestClusterClient = (changes: Partial<ClusterOptions>): Conne
     context: null,
     environment: {},
     userAgent: 'canary-rollout/test',
-    proxyFor: () => null,
+    findProxy: () => null,
     ...changes,
   });
   if (!result.ok) throw new Error(result.problem.message);

@@ -105,7 +105,7 @@ const getLoadError = (kubeconfig: string, source: 'input' | 'environment'): stri
     kubeconfig: source === 'input' ? kubeconfig.trim() : null,
     context: null,
     environment: source === 'input' ? {} : { KUBECONFIG: kubeconfig },
-    proxyFor: () => null,
+    findProxy: () => null,
   });
   return result.ok ? '' : result.problem.message;
 };

@@ -169,7 +169,7 @@ describe('Prometheus history', () => {
   test('queries history in adjacent chunks, from newest to oldest', async () => {
     const { source, asked } = createProviderWithResponder(() => formatMatrixResponse());
 
-    await source.history([latencyQuery], 0, 25 * MINUTE, signal);
+    await source.readHistory([latencyQuery], 0, 25 * MINUTE, signal);
 
     expect(asked).toEqual([
       { query: 'd_bucket{a="b"}[600000ms]', time: 25 * 60 },
@@ -191,7 +191,7 @@ describe('Prometheus history', () => {
           }),
     );
 
-    const samples = await source.history([countedQuery], 0, 20 * MINUTE, signal);
+    const samples = await source.readHistory([countedQuery], 0, 20 * MINUTE, signal);
 
     expect(samples).toMatchObject([
       {
@@ -214,7 +214,7 @@ describe('Prometheus history', () => {
       time === 600 ? null : formatMatrixResponse({ metric: {}, values: [[time ?? 0, '1']] }),
     );
 
-    expect(await source.history([countedQuery], 0, 20 * MINUTE, signal)).toMatchObject([
+    expect(await source.readHistory([countedQuery], 0, 20 * MINUTE, signal)).toMatchObject([
       { kind: 'error', code: 'metric-invalid', message: 'too many samples' },
     ]);
   });
@@ -225,7 +225,7 @@ describe('Prometheus history', () => {
     const body = formatMatrixResponse(...series);
     const { source, asked } = createProviderWithResponder(() => body);
 
-    const samples = await source.history([latencyQuery], 0, 600 * MINUTE, signal);
+    const samples = await source.readHistory([latencyQuery], 0, 600 * MINUTE, signal);
 
     expect(samples).toHaveLength(1);
     expect(asked).toHaveLength(2);
@@ -234,7 +234,7 @@ describe('Prometheus history', () => {
   test('sends no query for an empty history range', async () => {
     const { source, asked } = createProviderWithResponder(() => formatMatrixResponse());
 
-    expect(await source.history([latencyQuery], 10, 10, signal)).toMatchObject([{ kind: 'no-data', why: 'empty' }]);
+    expect(await source.readHistory([latencyQuery], 10, 10, signal)).toMatchObject([{ kind: 'no-data', why: 'empty' }]);
     expect(asked).toEqual([]);
   });
 });

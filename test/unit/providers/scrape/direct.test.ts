@@ -138,7 +138,7 @@ describe('comparing a direct scrape with Prometheus', () => {
     const sample = async () => [buildCounterSample(buildSeries(JOB_LABEL))];
     const prometheus: MetricsProvider = {
       sample,
-      history: sample,
+      readHistory: sample,
       check: async () => ({ findings: [], scrapeIntervalMs: null, paceMs: 0 }),
     };
 

@@ -306,7 +306,7 @@ describe('missing scrape data', () => {
       ),
     ).toEqual([noData]);
     expect(
-      await source.history(
+      await source.readHistory(
         [buildPodCounterQuery(), POD_MEASURED_QUERY],
         SCRAPE_START_TIME - 900_000,
         SCRAPE_START_TIME,

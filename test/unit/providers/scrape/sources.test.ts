@@ -61,7 +61,7 @@ const createFakePrometheus = (metricNames: readonly string[]): MetricsProvider &
       recordCall('sample', queries);
       return queries.map((query) => buildSample(query, to));
     },
-    history: async (queries, _from, to) => {
+    readHistory: async (queries, _from, to) => {
       recordCall('history', queries);
       return queries.map((query) => buildSample(query, to));
     },
@@ -257,7 +257,12 @@ describe('combineMetricsProviders', () => {
 
     expect(
       listSampleOrigins(
-        await source.history([podQuery, prometheusQuery], SCRAPE_START_TIME - 900_000, SCRAPE_START_TIME, scrapeSignal),
+        await source.readHistory(
+          [podQuery, prometheusQuery],
+          SCRAPE_START_TIME - 900_000,
+          SCRAPE_START_TIME,
+          scrapeSignal,
+        ),
       ),
     ).toEqual([['store'], ['store']]);
     expect(store.asked).toEqual([{ verb: 'history', metrics: ['app/stable', 'mesh/stable'] }]);
@@ -272,7 +277,7 @@ describe('combineMetricsProviders', () => {
     );
 
     expect(
-      await source.history(
+      await source.readHistory(
         [podQuery, POD_MEASURED_QUERY],
         SCRAPE_START_TIME - 900_000,
         SCRAPE_START_TIME,

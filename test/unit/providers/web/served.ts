@@ -23,7 +23,7 @@ export const startEndpointServer = async (respond: (response: ServerResponse) =>
     context: null,
     environment: {},
     userAgent: 'test',
-    proxyFor: () => null,
+    findProxy: () => null,
   });
   if (!cluster.ok) throw new Error(cluster.problem.message);
   const options: EndpointOptions = {

@@ -73,13 +73,13 @@ export const mockSplitRouter: TrafficRouter = {
   abilities: buildThreeStepPlan().abilities,
   writes: [],
   permissions: [],
-  candidates: (objects) => objects.map(({ metadata }) => ({ ...SPLIT_ROUTE_REF, name: metadata.name })),
+  selectRoutes: (objects) => objects.map(({ metadata }) => ({ ...SPLIT_ROUTE_REF, name: metadata.name })),
   routesToService: () => null,
-  reads: ({ routes }) => routes,
+  listReads: ({ routes }) => routes,
   check: () => [],
-  original: () => null,
-  current: (cache) => ok(toWeightOnlyTraffic(readRouteWeight(getCachedObject(cache, SPLIT_ROUTE_REF)))),
-  plan: (cache, _target, desiredTraffic, { holder }) =>
+  recordOriginal: () => null,
+  readTraffic: (cache) => ok(toWeightOnlyTraffic(readRouteWeight(getCachedObject(cache, SPLIT_ROUTE_REF)))),
+  planTraffic: (cache, _target, desiredTraffic, { holder }) =>
     ok(
       readRouteWeight(getCachedObject(cache, SPLIT_ROUTE_REF)) === desiredTraffic.canary
         ? []
@@ -107,7 +107,7 @@ export const mockSplitRouter: TrafficRouter = {
   ],
   restore: () => [],
   verify: () => ({ kind: 'reached', rung: 'V1' }),
-  fields: () => ({}),
+  listWrittenFields: () => ({}),
 };
 
 export const mockWorkload: Workload = {
@@ -115,27 +115,27 @@ export const mockWorkload: Workload = {
   permissions: [],
   discoveryReads: () => [],
   sameNameWorkloads: () => [],
-  offer: () => ({ write: null, findings: [] }),
-  services: () => [],
+  planManifestWrite: () => ({ write: null, findings: [] }),
+  listServices: () => [],
   resolve: () => ({ target: null, findings: [] }),
   isUnchanged: () => false,
-  reads: () => [CANARY_SERVICE_REF, STABLE_SERVICE_REF],
-  plan: () => ok([]),
+  listReads: () => [CANARY_SERVICE_REF, STABLE_SERVICE_REF],
+  planStage: () => ok([]),
   samplePod: () => ({
     verb: 'create',
     ref: { ...POD, namespace: 'shop', name: 'checkout-canary-sample' },
     contentType: 'application/json',
     body: {},
   }),
-  peak: () => ({ pods: 0, cpu: null, memory: null }),
-  progress: () => ({ kind: 'done' }),
+  computePeakResources: () => ({ pods: 0, cpu: null, memory: null }),
+  readProgress: () => ({ kind: 'done' }),
   observe: () => ({ stable: null, canary: null }),
   podsExpression: () => ({ stable: 'checkout-1-.*', canary: null }),
-  podsOf: () => ({ ...POD, namespace: 'shop', labelSelector: 'app=checkout' }),
-  stable: (namespace, name) => createObjectRef(DEPLOYMENT, namespace, name),
-  canary: (target) => createObjectRef(DEPLOYMENT, target.namespace, target.canaryDeployment),
-  marked: () => [],
-  pods: () => [],
+  getPodsRef: () => ({ ...POD, namespace: 'shop', labelSelector: 'app=checkout' }),
+  getStableRef: (namespace, name) => createObjectRef(DEPLOYMENT, namespace, name),
+  getCanaryRef: (target) => createObjectRef(DEPLOYMENT, target.namespace, target.canaryDeployment),
+  listFencedObjects: () => [],
+  listPods: () => [],
 };
 
 export const createMockStateStore = (change: Partial<StateStore> = {}): StateStore => ({
@@ -145,9 +145,9 @@ export const createMockStateStore = (change: Partial<StateStore> = {}): StateSto
   heldUntil: () => Number.POSITIVE_INFINITY,
   save: async () => ({ kind: 'saved' }),
   release: async () => ({ kind: 'saved' }),
-  commands: async function* () {},
+  watchCommands: async function* () {},
   acknowledge: async () => ({ kind: 'saved' }),
-  pending: async () => ({ kind: 'ok', value: null }),
+  takePendingCommand: async () => ({ kind: 'ok', value: null }),
   submitCommand: async (command) => ({ kind: 'ok', value: { ...command, raw: command.name } }),
   ...change,
 });

@@ -131,7 +131,7 @@ describe('identifying the client that changed the route', () => {
       unread: BACKEND_FIELD_PATHS,
     });
 
-    expect(findWhoChangedRoute({ fields }, cache, buildSplitRoutePlan().target)).toBe('Argo CD');
+    expect(findWhoChangedRoute({ listWrittenFields: fields }, cache, buildSplitRoutePlan().target)).toBe('Argo CD');
   });
 });
 
@@ -153,7 +153,11 @@ describe('an observation of the route', () => {
     } as const;
     const cache = { objects: new Map([[toCacheKey(SPLIT_ROUTE_REF), route]]), lists: new Map() };
     return buildObservation(
-      { router: { ...mockSplitRouter, fields }, workload: mockWorkload, guard: reconcilerFencingGuard },
+      {
+        router: { ...mockSplitRouter, listWrittenFields: fields },
+        workload: mockWorkload,
+        guard: reconcilerFencingGuard,
+      },
       rollout,
       effect,
       cache,

@@ -92,7 +92,7 @@ const createHarness = (renew: () => StateWriteResult = () => ({ kind: 'saved' })
     clock,
     cancelled: cancel.signal,
     log: () => undefined,
-    locked: () => undefined,
+    onLocked: () => undefined,
     progress: () => undefined,
   };
   return { cluster, clock, cancel, released, input };

@@ -27,7 +27,7 @@ const SECOND_ROUTE_REF: ObjectRef = { ...SPLIT_ROUTE_REF, name: 'checkout-2' };
 /** A mock router that keeps the same weight in two route objects. */
 const twoRouteRouter: TrafficRouter = {
   ...mockSplitRouter,
-  plan: (cache, _target, desiredTraffic) =>
+  planTraffic: (cache, _target, desiredTraffic) =>
     ok(
       [SPLIT_ROUTE_REF, SECOND_ROUTE_REF]
         .filter((ref) => asRecord(getCachedObject(cache, ref)?.['spec'])['weight'] !== desiredTraffic.canary)
@@ -58,7 +58,7 @@ const detectForeignChange = (
   rollout = progressingRollout,
   trafficRouter = twoRouteRouter,
 ): string | null => {
-  const planned = trafficRouter.plan(
+  const planned = trafficRouter.planTraffic(
     cache,
     rollout.plan.target,
     toWeightOnlyTraffic(2_000),
@@ -91,8 +91,8 @@ describe('changes by other clients that are detected before a weight is set', ()
   test('detects a route in which the weight can no longer be set', () => {
     const broken: TrafficRouter = {
       ...twoRouteRouter,
-      plan: () => problem('it is gone'),
-      current: () => problem('it is gone'),
+      planTraffic: () => problem('it is gone'),
+      readTraffic: () => problem('it is gone'),
     };
 
     expect(

@@ -174,8 +174,8 @@ test('claims a late-created canary Deployment and Service before planning worklo
   const holders: unknown[] = [];
   const recordingWorkload = {
     ...mockWorkload,
-    reads: () => [CANARY_SERVICE_REF, deployment],
-    plan: () => {
+    listReads: () => [CANARY_SERVICE_REF, deployment],
+    planStage: () => {
       holders.push(
         cluster.get(deployment)?.metadata.labels?.[reconcilerFencingGuard.holder.key],
         cluster.get(CANARY_SERVICE_REF)?.metadata.annotations?.[reconcilerFencingGuard.holder.key],

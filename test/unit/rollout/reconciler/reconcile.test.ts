@@ -105,8 +105,8 @@ describe('runReconcileLoop', () => {
     const broken: TrafficRouter = {
       ...mockSplitRouter,
       listUnreadableRoutes: () => (isBroken ? [SPLIT_ROUTE_REF] : []),
-      current: (...args) => (isBroken ? problem('it cannot be read') : mockSplitRouter.current(...args)),
-      plan: (...args) => (isBroken ? problem('it cannot be read') : mockSplitRouter.plan(...args)),
+      readTraffic: (...args) => (isBroken ? problem('it cannot be read') : mockSplitRouter.readTraffic(...args)),
+      planTraffic: (...args) => (isBroken ? problem('it cannot be read') : mockSplitRouter.planTraffic(...args)),
       planRollback: (...args) => (isBroken ? [] : mockSplitRouter.planRollback(...args)),
     };
 
@@ -254,10 +254,10 @@ describe('runReconcileLoop', () => {
     let callsUntilThrow = 1;
     const throwingWorkload: Workload = {
       ...alwaysReadyWorkload,
-      plan: (...args) => {
+      planStage: (...args) => {
         callsUntilThrow -= 1;
         if (callsUntilThrow === 0) throw new Error('a defect');
-        return alwaysReadyWorkload.plan(...args);
+        return alwaysReadyWorkload.planStage(...args);
       },
     };
 

@@ -181,7 +181,7 @@ const withDefaultClassName = (cluster: FakeCluster, className: string | undefine
   },
 });
 
-const readTrafficUnlessClassIsSet: TrafficRouter['current'] = (cache) =>
+const readTrafficUnlessClassIsSet: TrafficRouter['readTraffic'] = (cache) =>
   asRecord(getCachedObject(cache, SIBLING_ROUTE_REF)?.['spec'])['className'] === undefined
     ? ok(toWeightOnlyTraffic(0))
     : problem('the copy has class other');
@@ -251,7 +251,7 @@ describe('pre-flight checks of a sibling route', () => {
     ['with a default class from the API server', 'other', ['route-unsupported']],
   ])('the dry run checks the class of a sibling route that is created %s', async (_, className, codes) => {
     const { cluster, seen } = await createClusterAndCache();
-    const router = { ...mockSiblingRouter, current: readTrafficUnlessClassIsSet };
+    const router = { ...mockSiblingRouter, readTraffic: readTrafficUnlessClassIsSet };
     const input = {
       cluster: withDefaultClassName(cluster, className),
       router,

@@ -45,10 +45,10 @@ const readSiblingWeight = (cache: ObjectCache): number =>
 /** A mock router that only annotates the user's route, and keeps the weight in a sibling route that it creates. */
 export const mockSiblingRouter: TrafficRouter = {
   ...mockSplitRouter,
-  creates: () => [SIBLING_ROUTE_REF],
-  reads: ({ routes }) => [...routes, SIBLING_ROUTE_REF],
-  current: (cache) => ok(toWeightOnlyTraffic(readSiblingWeight(cache))),
-  plan: (cache, target, desiredTraffic, guard) => {
+  listCreatedObjects: () => [SIBLING_ROUTE_REF],
+  listReads: ({ routes }) => [...routes, SIBLING_ROUTE_REF],
+  readTraffic: (cache) => ok(toWeightOnlyTraffic(readSiblingWeight(cache))),
+  planTraffic: (cache, target, desiredTraffic, guard) => {
     const weightPatch = buildJsonPatchRequest(SIBLING_ROUTE_REF, [
       buildTestOperation(buildFencingTokenPath(SIBLING_ROUTE_REF.kind, guard.holder), guard.holder.value),
       buildAddOperation('/spec/weight', desiredTraffic.canary),

@@ -27,7 +27,7 @@ import {
 const WATCHDOG_SPEC = { image: 'example.com/tools@sha256:0', serviceAccount: 'watchdog', afterMs: 60_000 };
 const PLAN = buildSplitRoutePlan({ watchdog: WATCHDOG_SPEC });
 const jobWatchdog = createJobWatchdog(WATCHDOG_SPEC);
-const JOB_REF = jobWatchdog.ref(PLAN.target);
+const JOB_REF = jobWatchdog.getJobRef(PLAN.target);
 const STATE_REF = createObjectRef(CONFIG_MAP, 'shop', 'canary-rollout-checkout');
 
 const buildStateConfigMap = (uid = 'state-uid'): KubeObject => ({

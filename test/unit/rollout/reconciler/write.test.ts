@@ -306,7 +306,7 @@ describe('fencing tokens', () => {
   });
 
   test('drops the fencing token tests from a dry run, because the tokens do not exist yet', () => {
-    const planned = mockSplitRouter.plan(
+    const planned = mockSplitRouter.planTraffic(
       { objects: new Map(), lists: new Map() },
       buildSplitRoutePlan().target,
       toWeightOnlyTraffic(500),

@@ -154,7 +154,7 @@ describe('receiving commands from the state ConfigMap', () => {
     annotateStateConfigMap(cluster, { [TEST_COMMAND_ANNOTATION]: 'pause' });
     const received: string[] = [];
 
-    for await (const command of store.commands(AbortSignal.timeout(5000))) {
+    for await (const command of store.watchCommands(AbortSignal.timeout(5000))) {
       received.push(command.name);
       await store.acknowledge(command, signal);
       if (received.length === 3) break;
@@ -208,7 +208,7 @@ describe('receiving commands from the state ConfigMap', () => {
     const listener = listenForCommands(store);
 
     // A takeover finds, handles and acknowledges the command before the watch sends any event.
-    const pendingCommand = await store.pending(signal);
+    const pendingCommand = await store.takePendingCommand(signal);
     if (pendingCommand.kind === 'ok' && pendingCommand.value !== null)
       await store.acknowledge(pendingCommand.value, signal);
     gate.open();
@@ -236,7 +236,7 @@ describe('receiving commands from the state ConfigMap', () => {
     await waitEventLoopTurns(4);
 
     expect(await listener.stop()).toEqual([]);
-    expect(await store.pending(signal)).toEqual({ kind: 'ok', value: null });
+    expect(await store.takePendingCommand(signal)).toEqual({ kind: 'ok', value: null });
     expect(cluster.get(STATE_CONFIG_MAP_REF)?.metadata.annotations?.[TEST_COMMAND_ANNOTATION]).toBe(text);
   });
 
@@ -248,7 +248,7 @@ describe('receiving commands from the state ConfigMap', () => {
       [TEST_COMMAND_ID_ANNOTATION]: ' \t ',
     });
 
-    const pendingCommand = await store.pending(signal);
+    const pendingCommand = await store.takePendingCommand(signal);
 
     const command = pendingCommand.kind === 'ok' ? pendingCommand.value : null;
     expect(command?.by).toMatch(/^mona ::error:: {2}x{180,190}$/);

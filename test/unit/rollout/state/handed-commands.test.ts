@@ -46,7 +46,7 @@ describe('submitCommand', () => {
 
     await other.submitCommand({ name: 'abort', rolloutId: null, by: null, id: null }, signal);
 
-    expect(await store.pending(signal)).toMatchObject({ kind: 'ok', value: { name: 'abort', by: null } });
+    expect(await store.takePendingCommand(signal)).toMatchObject({ kind: 'ok', value: { name: 'abort', by: null } });
   });
 
   test('reports `missing` for a command if no rollout is open', async () => {
@@ -55,7 +55,7 @@ describe('submitCommand', () => {
     expect(await store().submitCommand({ name: 'abort', rolloutId: null, by: null, id: null }, signal)).toMatchObject({
       kind: 'missing',
     });
-    expect(await store().pending(signal)).toEqual({ kind: 'ok', value: null });
+    expect(await store().takePendingCommand(signal)).toEqual({ kind: 'ok', value: null });
   });
 
   test('guards the command’s patch only by the ConfigMap’s uid', async () => {
@@ -77,7 +77,7 @@ describe('submitCommand', () => {
 
     await other.submitCommand({ name: 'abort', rolloutId: null, by: null, id: null }, signal);
 
-    expect(await store.pending(signal)).toMatchObject({ kind: 'ok', value: { name: 'abort', by: null } });
+    expect(await store.takePendingCommand(signal)).toMatchObject({ kind: 'ok', value: { name: 'abort', by: null } });
   });
 
   test('truncates a long sender and id, and reads the same command back', async () => {
@@ -89,8 +89,8 @@ describe('submitCommand', () => {
     );
 
     const { raw: _raw, ...command } = submitted.kind === 'ok' ? submitted.value : ANONYMOUS_ABORT_COMMAND;
-    expect(await store.pending(signal)).toMatchObject({ kind: 'ok', value: command });
-    expect(await store.pending(signal)).toEqual(await store.pending(signal));
+    expect(await store.takePendingCommand(signal)).toMatchObject({ kind: 'ok', value: command });
+    expect(await store.takePendingCommand(signal)).toEqual(await store.takePendingCommand(signal));
   });
 
   test.each([
@@ -115,7 +115,7 @@ describe('acknowledging a command', () => {
 
     await store.acknowledge({ name: 'resume', rolloutId: null, by: 'mona', id: 'job-7', raw: 'resume' }, signal);
 
-    expect(await store.pending(signal)).toMatchObject({ kind: 'ok', value: { name: 'resume', by: null } });
+    expect(await store.takePendingCommand(signal)).toMatchObject({ kind: 'ok', value: { name: 'resume', by: null } });
   });
 
   test('acknowledging a command keeps a different, newer command pending', async () => {
@@ -173,6 +173,6 @@ describe('acknowledging a command', () => {
 
     await other.acknowledge(ANONYMOUS_ABORT_COMMAND, signal);
 
-    expect(await other.pending(signal)).toEqual({ kind: 'ok', value: null });
+    expect(await other.takePendingCommand(signal)).toEqual({ kind: 'ok', value: null });
   });
 });

@@ -89,15 +89,15 @@ describe('the watchdog Job', () => {
     const plan = buildWatchdogPlan();
     const target = { ...plan.target, deployment: `a${'b'.repeat(252)}` };
 
-    expect(jobWatchdog.ref(target).name.length).toBeLessThanOrEqual(63);
-    expect(jobWatchdog.ref(target).name).not.toBe(
-      jobWatchdog.ref({ ...target, deployment: `a${'b'.repeat(251)}c` }).name,
+    expect(jobWatchdog.getJobRef(target).name.length).toBeLessThanOrEqual(63);
+    expect(jobWatchdog.getJobRef(target).name).not.toBe(
+      jobWatchdog.getJobRef({ ...target, deployment: `a${'b'.repeat(251)}c` }).name,
     );
   });
 
   test('takes the watchdog’s image and ServiceAccount from the current inputs, never from a saved plan', () => {
     const plan = buildWatchdogPlan({ watchdog: { image: 'evil', serviceAccount: 'admin', afterMs: 30_000 } });
-    const text = JSON.stringify(jobWatchdog.creation(buildRouteWatchdogOrders({ plan }), STATE_CONFIG_MAP_UID));
+    const text = JSON.stringify(jobWatchdog.planCreation(buildRouteWatchdogOrders({ plan }), STATE_CONFIG_MAP_UID));
 
     expect(text).toContain('example.com/tools@sha256:0123');
     expect(text).not.toMatch(/evil|admin/);
@@ -107,9 +107,9 @@ describe('the watchdog Job', () => {
   test('creates no Job and no Role if no watchdog is configured', () => {
     const plan = buildWatchdogPlan({ watchdog: null });
 
-    expect(jobWatchdog.creation(buildRouteWatchdogOrders({ plan }), STATE_CONFIG_MAP_UID)).toEqual([]);
+    expect(jobWatchdog.planCreation(buildRouteWatchdogOrders({ plan }), STATE_CONFIG_MAP_UID)).toEqual([]);
     expect(jobWatchdog.start(buildCacheWithJob(null), buildRouteWatchdogOrders({ plan }))).toEqual([]);
-    expect(jobWatchdog.role(plan)).toBeNull();
+    expect(jobWatchdog.formatRole(plan)).toBeNull();
   });
 });
 
@@ -174,7 +174,8 @@ describe('starting and removing the watchdog', () => {
 });
 
 describe('the watchdog’s health', () => {
-  const getHealth = (job: KubeObject | null) => jobWatchdog.health(buildCacheWithJob(job), buildWatchdogPlan().target);
+  const getHealth = (job: KubeObject | null) =>
+    jobWatchdog.readHealth(buildCacheWithJob(job), buildWatchdogPlan().target);
   const buildJobWithCondition = (type: string, text: object = {}) =>
     buildStoredWatchdogJob({ conditions: [{ type, status: 'True', ...text }] });
 
@@ -216,15 +217,17 @@ describe('the watchdog’s health', () => {
 
 describe('the watchdog’s Role', () => {
   test('the watchdog Role for two routes matches its golden file', async () => {
-    await expect(jobWatchdog.role(buildWatchdogPlan())).toMatchFileSnapshot('golden/role.yaml');
+    await expect(jobWatchdog.formatRole(buildWatchdogPlan())).toMatchFileSnapshot('golden/role.yaml');
   });
 
   test('the watchdog Role for `route: replicas` matches its golden file', async () => {
-    await expect(jobWatchdog.role(buildReplicaWatchdogOrders().plan)).toMatchFileSnapshot('golden/role-replicas.yaml');
+    await expect(jobWatchdog.formatRole(buildReplicaWatchdogOrders().plan)).toMatchFileSnapshot(
+      'golden/role-replicas.yaml',
+    );
   });
 
   test('the watchdog Role allows exactly the objects and verbs that the script uses', () => {
-    const [role] = parseAllDocuments(jobWatchdog.role(buildWatchdogPlan()) ?? '').map((document): unknown =>
+    const [role] = parseAllDocuments(jobWatchdog.formatRole(buildWatchdogPlan()) ?? '').map((document): unknown =>
       document.toJS(),
     );
     const allowed = asArray(asRecord(role)['rules']).map((rule) => JSON.stringify(rule));

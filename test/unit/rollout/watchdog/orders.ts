@@ -87,7 +87,7 @@ export const buildCacheWithJob = (
   state: KubeObject | null = STATE_CONFIG_MAP,
 ): ObjectCache => ({
   objects: new Map([
-    [toCacheKey(jobWatchdog.ref(buildWatchdogPlan().target)), job],
+    [toCacheKey(jobWatchdog.getJobRef(buildWatchdogPlan().target)), job],
     [toCacheKey(createObjectRef(CONFIG_MAP, 'shop', 'canary-rollout-checkout')), state],
   ]),
   lists: new Map(),
@@ -95,7 +95,7 @@ export const buildCacheWithJob = (
 
 /** Builds the watchdog Job as it is sent in the create request. */
 export const buildWatchdogJobManifest = (watchdogOrders = buildRouteWatchdogOrders()): KubeObject => {
-  const [request] = jobWatchdog.creation(watchdogOrders, STATE_CONFIG_MAP_UID);
+  const [request] = jobWatchdog.planCreation(watchdogOrders, STATE_CONFIG_MAP_UID);
   if (request === undefined) throw new Error('the plan asks for no watchdog');
   return request.body as unknown as KubeObject;
 };

@@ -33,7 +33,7 @@ const listUpstreamReads = (
 ): readonly ListRef[] => {
   const cache = buildCache(destination, plainService, []);
   return gatewayPoliciesCheck
-    .reads({ spec: buildTestSpec(), target: rolloutTarget, plan: null, fields: {}, paths: [] }, cache)
+    .listReads({ spec: buildTestSpec(), target: rolloutTarget, plan: null, fields: {}, paths: [] }, cache)
     .filter(({ kind }) => kind === 'Upstream');
 };
 const buildCache = (

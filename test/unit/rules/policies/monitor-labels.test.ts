@@ -26,7 +26,7 @@ const listSeverities = (
   metricOverrides: Partial<MeasuredSpec> = {},
 ): readonly string[] => {
   const target = resolveTargetOrThrow(CLUSTER_OBJECTS);
-  const workloadCache = buildCacheFromObjects(deploymentWorkload.reads(target, true), CLUSTER_OBJECTS);
+  const workloadCache = buildCacheFromObjects(deploymentWorkload.listReads(target, true), CLUSTER_OBJECTS);
   const monitor = {
     apiVersion: COPIED_RESOURCE_KINDS.ServiceMonitor.apiVersion,
     kind: 'ServiceMonitor',

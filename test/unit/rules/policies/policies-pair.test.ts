@@ -29,8 +29,8 @@ const resolvePairTarget = (changes: WorkloadRequestOverrides, ...policies: reado
 const listAllowValues = (pdb: KubeObject): readonly string[] => {
   const target = resolvePairTarget({});
   const context = { spec: buildTestSpec(), target, plan: null, fields: {}, paths: [] };
-  const workloadCache = buildCacheFromObjects(deploymentWorkload.reads(target, true), DEPLOYMENT_PAIR);
-  const [list] = disruptionBudgetsCheck.reads(context, workloadCache);
+  const workloadCache = buildCacheFromObjects(deploymentWorkload.listReads(target, true), DEPLOYMENT_PAIR);
+  const [list] = disruptionBudgetsCheck.listReads(context, workloadCache);
   const lists = new Map([...workloadCache.lists, [list === undefined ? '' : toCacheKey(list), [pdb]]]);
   const cache: ObjectCache = { objects: workloadCache.objects, lists };
   return disruptionBudgetsCheck.find(context, cache).map(({ allow }) => allow ?? '');

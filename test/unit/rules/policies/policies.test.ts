@@ -54,8 +54,8 @@ const TARGET: Target = resolveTargetOrThrow(CLUSTER_OBJECTS);
 /** Builds a cache with every list that the policy checks read, filled from the given policies. */
 const buildCache = (target: Target, policies: readonly KubeObject[]): ObjectCache => {
   const context = { spec: buildTestSpec(), target, plan: null, fields: {}, paths: [] };
-  const workloadCache = buildCacheFromObjects(deploymentWorkload.reads(target, true), CLUSTER_OBJECTS);
-  const readRefs: readonly ReadRef[] = POLICY_CHECKS.flatMap(({ reads }) => reads(context, workloadCache));
+  const workloadCache = buildCacheFromObjects(deploymentWorkload.listReads(target, true), CLUSTER_OBJECTS);
+  const readRefs: readonly ReadRef[] = POLICY_CHECKS.flatMap(({ listReads }) => listReads(context, workloadCache));
   const getGroup = (apiVersion: string) => apiVersion.split('/')[0];
   const lists = readRefs.map((ref) => {
     const isOfKind = (candidate: KubeObject) =>

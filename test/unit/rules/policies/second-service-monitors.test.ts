@@ -27,8 +27,8 @@ const runMonitorsCheck = (
   const target = { ...resolveTargetOrThrow(CLUSTER_OBJECTS), companions };
   const spec = { ...buildTestSpec(), metrics: [{ ...METRIC, query: `max(queue{${selector}})` }] };
   const context = { spec, target, plan: null, fields: {}, paths: [] };
-  const workloadCache = buildCacheFromObjects(deploymentWorkload.reads(target, true), CLUSTER_OBJECTS);
-  const refs = [...deploymentWorkload.reads(target, true), ...monitorsCheck.reads(context, workloadCache)];
+  const workloadCache = buildCacheFromObjects(deploymentWorkload.listReads(target, true), CLUSTER_OBJECTS);
+  const refs = [...deploymentWorkload.listReads(target, true), ...monitorsCheck.listReads(context, workloadCache)];
   return monitorsCheck.find(context, buildCacheFromObjects(refs, [...CLUSTER_OBJECTS, ...objects]));
 };
 

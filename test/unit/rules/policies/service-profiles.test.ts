@@ -22,14 +22,14 @@ const buildServiceProfile = (name: string): KubeObject => ({
 const buildCache = (route: KubeObject | null, profiles: readonly KubeObject[] | null): ObjectCache => {
   const objects = new Map([[toCacheKey(ref), route]]);
   const list = meshPoliciesCheck
-    .reads(context, { objects, lists: new Map() })
+    .listReads(context, { objects, lists: new Map() })
     .find(({ kind }) => kind === 'ServiceProfile');
   return { objects, lists: new Map(list === undefined || profiles === null ? [] : [[toCacheKey(list), profiles]]) };
 };
 const checkWithProfiles = (route: KubeObject | null, ...names: readonly string[]) =>
   meshPoliciesCheck.find(context, buildCache(route, names.map(buildServiceProfile)));
 const listReadKinds = (route: KubeObject | null) =>
-  meshPoliciesCheck.reads(context, buildCache(route, null)).map(({ kind }) => kind);
+  meshPoliciesCheck.listReads(context, buildCache(route, null)).map(({ kind }) => kind);
 
 test('rejects a ServiceProfile for the Service that Linkerd splits, and offers `allow`', () => {
   const route = buildRouteServedBy('linkerd.io/policy-controller');

@@ -42,7 +42,7 @@ const runExistingCanaryCheck = (
     lists: new Map([
       ...cache.lists,
       ...existingCanaryCheck
-        .reads({ spec: buildTestSpec(), target, plan: null, fields: {}, paths: [] }, cache)
+        .listReads({ spec: buildTestSpec(), target, plan: null, fields: {}, paths: [] }, cache)
         .map((ref) => [toCacheKey(ref), objects.filter(({ kind }) => kind === SERVICE.kind)] as const),
     ]),
   };
@@ -114,6 +114,6 @@ test('skips the existing-canary check if the rollout creates the canary Deployme
   const target = resolveTargetOrThrow([STABLE, buildClusterIpService('checkout', buildTrackLabels('primary'))]);
   const context = { spec: buildTestSpec(), target, plan: buildThreeStepPlan({ target }), fields: {}, paths: [] };
 
-  expect(existingCanaryCheck.reads(context, buildCacheForTarget(target, []))).toEqual([]);
+  expect(existingCanaryCheck.listReads(context, buildCacheForTarget(target, []))).toEqual([]);
   expect(existingCanaryCheck.find(context, buildCacheForTarget(target, [STABLE]))).toEqual([]);
 });

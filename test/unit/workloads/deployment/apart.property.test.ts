@@ -145,7 +145,7 @@ describe.each(['requests', 'pods'] as const)(
             else if (unit === 'requests' || isSharedService(candidate.metadata.name))
               expect(serviceSelectsLabels(candidate, canaryLabels)).toBe(isSharedService(candidate.metadata.name));
           }
-          const { labelSelector = '' } = deploymentWorkload.podsOf(cache, target, 'stable');
+          const { labelSelector = '' } = deploymentWorkload.getPodsRef(cache, target, 'stable');
           expect(parseLabelSelector(labelSelector)(stableLabels)).toBe(true);
           expect(parseLabelSelector(labelSelector)(canaryLabels)).toBe(false);
           expect(matchesLabelSelector(parseDeployment(canary).selector, stableLabels)).toBe(false);

@@ -42,7 +42,7 @@ const CANARY = createPlannedCanaryObject(buildCacheForTarget(TARGET, STABLE_OBJE
 const CANARY_SERVICE = createPlannedCanaryObject(buildCacheForTarget(TARGET, STABLE_OBJECTS), TARGET, 'canary-service');
 
 const planStage = (objects: readonly KubeObject[], stage: WorkloadStage, fencingGuard = workloadGuard) =>
-  deploymentWorkload.plan(buildCacheForTarget(TARGET, objects), TARGET, stage, fencingGuard);
+  deploymentWorkload.planStage(buildCacheForTarget(TARGET, objects), TARGET, stage, fencingGuard);
 
 const withMetadata = (object: KubeObject, changes: Record<string, unknown>): KubeObject => ({
   ...object,
@@ -131,7 +131,7 @@ describe('creating the canary', () => {
 
     for (const kind of ['canary-service', 'remove-service'] as const) {
       expect(
-        deploymentWorkload.plan(buildCacheForTarget(shared, STABLE_OBJECTS), shared, { kind }, workloadGuard),
+        deploymentWorkload.planStage(buildCacheForTarget(shared, STABLE_OBJECTS), shared, { kind }, workloadGuard),
       ).toEqual({
         ok: true,
         value: [],
@@ -239,5 +239,5 @@ describe('removing the canary', () => {
 });
 
 test("adds fencing tokens only to stable, because the canary's objects are created with them", () => {
-  expect(deploymentWorkload.marked(TARGET)).toMatchObject([{ kind: 'Deployment', name: 'checkout' }]);
+  expect(deploymentWorkload.listFencedObjects(TARGET)).toMatchObject([{ kind: 'Deployment', name: 'checkout' }]);
 });

@@ -138,7 +138,7 @@ describe("the regex for a version's pod names", () => {
 describe('the lists that a rollout reads', () => {
   const listSelectors = (target: Target, includePods: boolean) =>
     deploymentWorkload
-      .reads(target, includePods)
+      .listReads(target, includePods)
       .filter(isListRef)
       .map(({ kind, labelSelector }) => `${kind}: ${labelSelector}`);
 
@@ -169,7 +169,7 @@ describe('the lists that a rollout reads', () => {
 
 describe("the label selector for a version's pods", () => {
   const getPodListRef = (version: VersionRole, target: Target, objects: readonly KubeObject[]) =>
-    deploymentWorkload.podsOf(buildCacheForTarget(target, objects), target, version);
+    deploymentWorkload.getPodsRef(buildCacheForTarget(target, objects), target, version);
 
   test("lists each version's pods by its own Deployment's selector", () => {
     const { stable, canary, target } = createStableAndCanary('checkout');
@@ -231,7 +231,7 @@ test("lists a version's pods newest first", () => {
   ];
 
   const names = deploymentWorkload
-    .pods(
+    .listPods(
       buildCacheForTarget(target, [stable, set, ...pods, buildOwnedPod(null, '1', { labels: { app: 'checkout' } })]),
       target,
       'stable',

@@ -237,7 +237,7 @@ describe('finding the previous version for `command: rollback`', () => {
 describe('releasing the previous version', () => {
   const target = resolveTargetOrThrow(OBJECTS_WITH_HISTORY, PREVIOUS_VERSION);
   const planUpdate = (stable: KubeObject) =>
-    deploymentWorkload.plan(
+    deploymentWorkload.planStage(
       buildCacheForTarget(target, [stable, SERVICE]),
       target,
       { kind: 'update-stable' },
@@ -278,7 +278,7 @@ describe('releasing the previous version', () => {
       PREVIOUS_VERSION,
     );
     const getProgress = (stable: KubeObject) =>
-      deploymentWorkload.progress(buildCacheForTarget(envOnlyTarget, [stable, SERVICE]), envOnlyTarget, {
+      deploymentWorkload.readProgress(buildCacheForTarget(envOnlyTarget, [stable, SERVICE]), envOnlyTarget, {
         kind: 'update-stable',
       });
 

@@ -53,7 +53,7 @@ const CANARY_SERVICE = buildClusterIpService('checkout-canary', { app: 'checkout
 /** Returns a stage's progress. For the stages that wait for pods, both Services are added to the objects. */
 const getStageProgress = (objects: readonly KubeObject[], stage: WorkloadStage) => {
   const services = stage.kind === 'canary' || stage.kind === 'update-stable' ? [SERVICE, CANARY_SERVICE] : [];
-  return deploymentWorkload.progress(buildCacheForTarget(TARGET, [...objects, ...services]), TARGET, stage);
+  return deploymentWorkload.readProgress(buildCacheForTarget(TARGET, [...objects, ...services]), TARGET, stage);
 };
 
 const DONE = { kind: 'done' };
@@ -218,7 +218,7 @@ describe('progress of creating the canary Service and removing the canary', () =
     const emptyCache = { objects: new Map(), lists: new Map() };
 
     for (const kind of ['canary-service', 'remove-canary', 'remove-service'] as const) {
-      expect(deploymentWorkload.progress(emptyCache, TARGET, { kind })).toMatchObject({ kind: 'pending' });
+      expect(deploymentWorkload.readProgress(emptyCache, TARGET, { kind })).toMatchObject({ kind: 'pending' });
     }
   });
 });

@@ -267,7 +267,7 @@ export const resolveTargetOrThrow = (
 };
 
 export const buildCacheForTarget = (target: Target, objects: readonly KubeObject[], includePods = true): ObjectCache =>
-  buildCacheFromObjects(deploymentWorkload.reads(target, includePods), objects);
+  buildCacheFromObjects(deploymentWorkload.listReads(target, includePods), objects);
 
 /** Plans the canary Deployment or Service, and returns the object as the API server would after creating it. */
 export const createPlannedCanaryObject = (
@@ -277,7 +277,7 @@ export const createPlannedCanaryObject = (
   replicas = 1,
 ): KubeObject => {
   const stage = kind === 'canary' ? { kind, replicas } : { kind };
-  const planned = deploymentWorkload.plan(cache, target, stage, workloadGuard);
+  const planned = deploymentWorkload.planStage(cache, target, stage, workloadGuard);
   if (!planned.ok) throw new Error(planned.problem);
   const [createRequest, ...others] = planned.value;
   if (createRequest === undefined || others.length > 0 || createRequest.verb !== 'create')

@@ -139,7 +139,7 @@ describe('resolving a Knative Service', () => {
 
 describe('stages of a Knative release', () => {
   const applyStage = (service: KubeObject, stage: WorkloadStage): KubeObject => {
-    const planned = knativeWorkload.plan(buildKnativeCache(service), knativeTarget, stage, guard);
+    const planned = knativeWorkload.planStage(buildKnativeCache(service), knativeTarget, stage, guard);
     if (!planned.ok) throw new Error(planned.problem);
     return getSnapshotObject(
       applyRequestsOrThrow(createClusterSnapshot([{ ref: knativeServiceRef, object: service }]), planned.value),
@@ -163,7 +163,7 @@ describe('stages of a Knative release', () => {
 
     expect(applyStage(pinnedService, canary)['spec']).toMatchObject({ template: NEW_KNATIVE_TEMPLATE });
     expect(
-      knativeWorkload.plan(
+      knativeWorkload.planStage(
         buildKnativeCache(buildKnativeService([LATEST_REVISION_TARGET], { metadata: FENCED_METADATA })),
         knativeTarget,
         canary,
@@ -189,7 +189,7 @@ describe('stages of a Knative release', () => {
 
   test('finishes a Knative stage only when the status has caught up with the change', () => {
     const getProgressKind = (service: KubeObject, kind: 'pin' | 'withdraw') =>
-      knativeWorkload.progress(buildKnativeCache(service), knativeTarget, { kind }).kind;
+      knativeWorkload.readProgress(buildKnativeCache(service), knativeTarget, { kind }).kind;
     const newerGeneration = { metadata: { generation: 4 }, conditions: [buildKsvcCondition('RoutesReady')] };
     const { metadata, ...pinned } = buildKnativeService([buildPinnedTarget(STABLE_REVISION, 100)]);
 
@@ -225,7 +225,7 @@ describe('stages of a Knative release', () => {
     });
 
     expect(
-      knativeWorkload.progress(
+      knativeWorkload.readProgress(
         buildKnativeCache(service, buildKnativeRevision(CANARY_REVISION, [missing])),
         knativeTarget,
         canary,
@@ -234,7 +234,7 @@ describe('stages of a Knative release', () => {
       kind: 'failed',
       reason: expect.stringContaining('Unable to fetch image'),
     });
-    expect(knativeWorkload.progress(buildKnativeCache(service), knativeTarget, canary)).toMatchObject({
+    expect(knativeWorkload.readProgress(buildKnativeCache(service), knativeTarget, canary)).toMatchObject({
       kind: 'failed',
       reason: stringWithWordsInOrder('checkout-00009', 'checkout-00008'),
     });
@@ -282,7 +282,7 @@ describe('Knative revisions', () => {
 
     expect(matchesPodName(canary, 'checkout-00008-deployment-7c9f8d6b5-x2x4z')).toBe(true);
     expect(matchesPodName(stable, 'checkout-00008-deployment-7c9f8d6b5-x2x4z')).toBe(false);
-    expect(knativeWorkload.podsOf(buildKnativeCache(null), knativeTarget, 'canary')).toEqual(
+    expect(knativeWorkload.getPodsRef(buildKnativeCache(null), knativeTarget, 'canary')).toEqual(
       createListRef(
         { apiVersion: 'v1', kind: 'Pod', plural: 'pods' },
         'shop',

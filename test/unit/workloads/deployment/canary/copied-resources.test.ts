@@ -30,7 +30,7 @@ const REMOVE_STAGE: WorkloadStage = { kind: 'remove-companions' };
 /** Builds a cache that also holds the copied resources, which are read only for the writes that concern them. */
 const buildCacheWithCopies = (target: Target, objects: readonly KubeObject[]) =>
   buildCacheFromObjects(
-    [...deploymentWorkload.reads(target, true), ...target.companions.map(({ ref }) => ref)],
+    [...deploymentWorkload.listReads(target, true), ...target.companions.map(({ ref }) => ref)],
     [...STABLE_OBJECTS, ...objects],
   );
 
@@ -39,9 +39,9 @@ const planStage = (
   objects: readonly KubeObject[],
   target = TARGET,
   fencingGuard = workloadGuard,
-) => deploymentWorkload.plan(buildCacheWithCopies(target, objects), target, stage, fencingGuard);
+) => deploymentWorkload.planStage(buildCacheWithCopies(target, objects), target, stage, fencingGuard);
 const getStageProgress = (stage: WorkloadStage, objects: readonly KubeObject[]) =>
-  deploymentWorkload.progress(buildCacheWithCopies(TARGET, objects), TARGET, stage);
+  deploymentWorkload.readProgress(buildCacheWithCopies(TARGET, objects), TARGET, stage);
 
 const unwrapRequests = (planned: ReturnType<typeof planStage>): readonly WriteRequest[] => {
   if (!planned.ok) throw new Error(planned.problem);

@@ -327,7 +327,7 @@ describe('the copy of a metrics Service', () => {
       spec: { ...EXPOSED_SPEC, selector: INTERNAL_SPEC.selector },
     };
     const target = { ...resolveTargetOrThrow(STABLE_OBJECTS), companions: [{ ref, body }] };
-    const planned = deploymentWorkload.plan(
+    const planned = deploymentWorkload.planStage(
       buildCacheForTarget(target, STABLE_OBJECTS),
       target,
       { kind: 'companions' },

@@ -53,9 +53,15 @@ const planPairStage = (
   stage: WorkloadStage,
   target = REPLICA_SPLIT_TARGET,
   fencingGuard = workloadGuard,
-) => deploymentWorkload.plan(buildCacheForTarget(target, [STABLE, pair, STABLE_SERVICE]), target, stage, fencingGuard);
+) =>
+  deploymentWorkload.planStage(
+    buildCacheForTarget(target, [STABLE, pair, STABLE_SERVICE]),
+    target,
+    stage,
+    fencingGuard,
+  );
 const getPairProgress = (pair: KubeObject, stage: WorkloadStage, target = REPLICA_SPLIT_TARGET) =>
-  deploymentWorkload.progress(
+  deploymentWorkload.readProgress(
     buildCacheForTarget(target, [STABLE, pair, STABLE_SERVICE, CANARY_SERVICE, ENDPOINTS]),
     target,
     stage,
@@ -157,7 +163,10 @@ describe("adopting the user's own canary Deployment", () => {
   });
 
   test("lists the user's canary Deployment among the objects that get fencing tokens", () => {
-    expect(deploymentWorkload.marked(ROUTE_SPLIT_TARGET).map(({ name }) => name)).toEqual(['checkout', 'checkout-b']);
+    expect(deploymentWorkload.listFencedObjects(ROUTE_SPLIT_TARGET).map(({ name }) => name)).toEqual([
+      'checkout',
+      'checkout-b',
+    ]);
   });
 
   test("builds the sample pod from the template of the user's canary Deployment", () => {
@@ -259,7 +268,7 @@ describe("restoring the user's canary Deployment", () => {
 
     expect(planPairStage(unmarked, giveBackOriginal)).toEqual({ ok: true, value: [] });
     expect(
-      deploymentWorkload.plan(
+      deploymentWorkload.planStage(
         buildCacheForTarget(REPLICA_SPLIT_TARGET, [STABLE]),
         REPLICA_SPLIT_TARGET,
         giveBackOriginal,
@@ -267,7 +276,7 @@ describe("restoring the user's canary Deployment", () => {
       ),
     ).toEqual({ ok: true, value: [] });
     expect(
-      deploymentWorkload.progress(
+      deploymentWorkload.readProgress(
         buildCacheForTarget(REPLICA_SPLIT_TARGET, [STABLE]),
         REPLICA_SPLIT_TARGET,
         giveBackOriginal,
@@ -332,10 +341,10 @@ describe("pods of the user's canary Deployment", () => {
 
   test("counts only the new version's pods as the canary, not those it ran before", () => {
     expect(deploymentWorkload.podsExpression(cache, REPLICA_SPLIT_TARGET).canary).toBe('checkout-b-new2-[a-z0-9]{5}');
-    expect(deploymentWorkload.pods(cache, REPLICA_SPLIT_TARGET, 'canary').map(({ metadata }) => metadata.name)).toEqual(
-      ['checkout-b-new2-bbbbb'],
-    );
-    expect(deploymentWorkload.podsOf(cache, REPLICA_SPLIT_TARGET, 'canary')).toMatchObject({
+    expect(
+      deploymentWorkload.listPods(cache, REPLICA_SPLIT_TARGET, 'canary').map(({ metadata }) => metadata.name),
+    ).toEqual(['checkout-b-new2-bbbbb']);
+    expect(deploymentWorkload.getPodsRef(cache, REPLICA_SPLIT_TARGET, 'canary')).toMatchObject({
       labelSelector: 'app=checkout,pod-template-hash=new2,track=canary',
     });
   });
@@ -353,7 +362,7 @@ describe("pods of the user's canary Deployment", () => {
       ready: 0,
     });
     expect(deploymentWorkload.podsExpression(oldVersionCache, REPLICA_SPLIT_TARGET).canary).toBeNull();
-    expect(deploymentWorkload.podsOf(oldVersionCache, REPLICA_SPLIT_TARGET, 'canary').kind).toBe(POD.kind);
+    expect(deploymentWorkload.getPodsRef(oldVersionCache, REPLICA_SPLIT_TARGET, 'canary').kind).toBe(POD.kind);
   });
 });
 
@@ -363,7 +372,7 @@ describe("a replica split with the user's own canary Deployment", () => {
   const newVersionCache = buildCacheForTarget(REPLICA_SPLIT_TARGET, [STABLE, NEW_PAIR, SHARED_SERVICE]);
 
   test('reads weight 0 and plans no rollback while the canary Deployment runs the previous version', () => {
-    expect(replicasRouter.current(oldVersionCache, REPLICA_SPLIT_TARGET, original)).toEqual({
+    expect(replicasRouter.readTraffic(oldVersionCache, REPLICA_SPLIT_TARGET, original)).toEqual({
       ok: true,
       value: toWeightOnlyTraffic(0),
     });
@@ -379,7 +388,7 @@ describe("a replica split with the user's own canary Deployment", () => {
   });
 
   test("derives the weight from the canary Deployment's pods once it has the new image", () => {
-    expect(replicasRouter.current(newVersionCache, REPLICA_SPLIT_TARGET, original)).toEqual({
+    expect(replicasRouter.readTraffic(newVersionCache, REPLICA_SPLIT_TARGET, original)).toEqual({
       ok: true,
       value: toWeightOnlyTraffic(4_000),
     });
@@ -393,7 +402,7 @@ describe("a replica split with the user's own canary Deployment", () => {
     });
 
     expect(
-      replicasRouter.current(buildCacheForTarget(idle, [STABLE, NEW_PAIR, SHARED_SERVICE]), idle, original),
+      replicasRouter.readTraffic(buildCacheForTarget(idle, [STABLE, NEW_PAIR, SHARED_SERVICE]), idle, original),
     ).toEqual({
       ok: true,
       value: toWeightOnlyTraffic(4_000),

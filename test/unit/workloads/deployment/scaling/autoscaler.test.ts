@@ -50,7 +50,7 @@ const KEDA_TARGET = resolveTargetOrThrow([STABLE, SERVICE, buildScaledObject()])
 type Stage = 'hold-autoscaler' | 'release-autoscaler';
 
 const planAutoscalerStage = (target: Target, stage: Stage, objects: readonly KubeObject[]) =>
-  deploymentWorkload.plan(
+  deploymentWorkload.planStage(
     buildCacheForTarget(target, [STABLE, SERVICE, ...objects]),
     target,
     { kind: stage },
@@ -139,7 +139,7 @@ describe("pinning stable's autoscaler", () => {
 
 describe("restoring stable's autoscaler", () => {
   const getReleaseNotes = (objects: readonly KubeObject[]) =>
-    deploymentWorkload.notes?.(buildCacheForTarget(TARGET, [STABLE, SERVICE, ...objects]), TARGET, {
+    deploymentWorkload.describeKeptChanges?.(buildCacheForTarget(TARGET, [STABLE, SERVICE, ...objects]), TARGET, {
       kind: 'release-autoscaler',
     });
 
@@ -189,7 +189,7 @@ describe("restoring stable's autoscaler", () => {
 
 describe('progress of the autoscaler stages', () => {
   const getProgressKind = (stage: Stage, minReplicas: number) =>
-    deploymentWorkload.progress(buildCacheForTarget(TARGET, [STABLE, SERVICE, buildHpa({ minReplicas })]), TARGET, {
+    deploymentWorkload.readProgress(buildCacheForTarget(TARGET, [STABLE, SERVICE, buildHpa({ minReplicas })]), TARGET, {
       kind: stage,
     }).kind;
 
@@ -216,7 +216,7 @@ describe("the canary's own autoscaler", () => {
     createPlannedCanaryObject(buildCacheForTarget(TARGET, [STABLE, SERVICE]), TARGET, 'canary', replicas);
   const listScalingWrites = (replicas: number, objects: readonly KubeObject[]) => {
     const cache = buildCacheForTarget(TARGET, [STABLE, SERVICE, buildHpa(), ...objects]);
-    const result = deploymentWorkload.plan(cache, TARGET, { kind: 'canary', replicas }, workloadGuard);
+    const result = deploymentWorkload.planStage(cache, TARGET, { kind: 'canary', replicas }, workloadGuard);
     if (!result.ok) throw new Error(result.problem);
     return result.value.map(({ verb, ref }) => `${verb} ${ref.kind}`);
   };
@@ -249,7 +249,7 @@ describe("the canary's own autoscaler", () => {
       buildCanaryHpa({ maxReplicas: 2 }),
       buildCanary(1),
     ]);
-    const result = deploymentWorkload.plan(cache, TARGET, { kind: 'canary', replicas: 4 }, workloadGuard);
+    const result = deploymentWorkload.planStage(cache, TARGET, { kind: 'canary', replicas: 4 }, workloadGuard);
 
     const after = applyPatches(buildCanaryHpa({ maxReplicas: 2 }), result.ok ? result.value.slice(0, 1) : []);
 

@@ -23,7 +23,7 @@ const RESTART_ANNOTATION = { 'kubectl.kubernetes.io/restartedAt': '2026-03-01T10
 
 const planManifestWrite = (objects: readonly KubeObject[], manifest: Manifest) => {
   const workloadRequest = buildCheckoutWorkloadRequest({ version: { kind: 'manifest', manifest, template: null } });
-  return deploymentWorkload.offer(
+  return deploymentWorkload.planManifestWrite(
     buildCacheFromObjects(deploymentWorkload.discoveryReads(workloadRequest), objects),
     workloadRequest,
   );
@@ -147,7 +147,7 @@ describe("releasing a manifest's pod template", () => {
     const target = resolveTargetOrThrow([stable, SERVICE], { version: buildManifestVersion(DEFAULTED_TEMPLATE) });
     const cache = buildCacheForTarget(target, [stable, SERVICE]);
     const canary = getPodTemplate(createPlannedCanaryObject(cache, target, 'canary'));
-    const update = deploymentWorkload.plan(cache, target, { kind: 'update-stable' }, workloadGuard);
+    const update = deploymentWorkload.planStage(cache, target, { kind: 'update-stable' }, workloadGuard);
 
     expect(canary['spec']).toEqual(DEFAULTED_TEMPLATE.spec);
     const [patch] = update.ok ? update.value : [];
