@@ -8,6 +8,7 @@ import { ok, problem } from '../util/units.ts';
 import { createRouteFinding } from './base/findings.ts';
 import type { UnsplittableKindAdapter } from './base/kinds.ts';
 import { formatControllerMessage } from './base/status.ts';
+import { asObjectList } from './base/typed-fields.ts';
 import type { RouteAdapter, ServiceNames, WeightedRoute } from './base/weighted/adapter.ts';
 import {
   type BackendDescription,
@@ -242,7 +243,7 @@ const serviceRouter: UnsplittableKindAdapter = {
     versions: SERVICE_SPLITTER.versions,
   },
   routesToService: (object, { name }) =>
-    (getServiceRouterSpec(object).routes ?? []).some(
+    asObjectList(getServiceRouterSpec(object).routes).some(
       ({ destination }) => destination?.serviceSubset && getSplitServiceName(destination, object) === name,
     ),
 };

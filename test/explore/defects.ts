@@ -165,8 +165,8 @@ export const DEFECTS: readonly Defect[] = [
   {
     name: 'commands are ignored',
     file: 'src/rollout/reconciler/reconcile.ts',
-    find: 'of store.commands(signal)) onCommand(command);',
-    put: 'of store.commands(signal)) String([command, onCommand]);',
+    find: 'of store.watchCommands(signal)) onCommand(command);',
+    put: 'of store.watchCommands(signal)) String([command, onCommand]);',
   },
   {
     name: 'the lock of a live run is taken over',
