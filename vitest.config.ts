@@ -10,17 +10,22 @@ process.env['NODE_COMPILE_CACHE'] ??= join(import.meta.dirname, 'node_modules/.c
 const ACCEPTANCE_TESTS = 'test/{acceptance,explore,scenarios}/**/*.test.ts';
 /** All scenarios, for `npm run scenarios`. `npm test` runs only a sample, and the table of configuration errors. */
 const SCENARIO_TESTS = 'test/scenarios/part-*.test.ts';
-/** Long releases, and tests that cover every phase or metrics provider. `npm run test:slow` runs them. */
-const SLOW_TESTS = [
-  'test/acceptance/application-{cases,data,kill-points,secrets,turns}.test.ts',
-  'test/acceptance/{load,one-round,selector,selector-crash-points,sticky}.test.ts',
-  'test/acceptance/{obvious-failure,realistic-app,github-rate-limit,waits,log-volume}.test.ts',
-  'test/acceptance/{after-a-halt,outage,promotion-safety,run-order,trouble-by-phase}.test.ts',
-  'test/acceptance/{engines-outcomes,examples,examples-whole,monorepo,provider-examples,vendors}.test.ts',
+/**
+ * The acceptance tests of `npm test`, which must finish in four minutes on 2 cores. They cover each main feature once.
+ * `npm run test:slow` runs all others, so a new file does not slow `npm test` down.
+ */
+const QUICK_ACCEPTANCE_TESTS = [
+  'test/acceptance/{bad-release,commands,config,conflict,crash-points,engines,leaks,metrics-trouble}.test.ts',
+  'test/acceptance/{not-ready,plan,rollback,routers,rules,sweep,watchdog}.test.ts',
+  'test/acceptance/{application,application-cases,application-data,released-application,load}.test.ts',
+  'test/acceptance/cancel-points.posix.test.ts',
+  'test/explore/*.test.ts',
+  'test/scenarios/{config,some}.test.ts',
 ];
 /**
  * These tests need a real process, for its post step, signals, proxy settings or lazily loaded code. The other
- * acceptance tests run the same code in virtual time.
+ * acceptance tests run the same code in virtual time. `npm run test:slow` runs them, because the bundle takes a minute
+ * to build.
  */
 const REAL_PROCESS_TESTS = [
   'test/acceptance/{good-release,migrate,proxy}.test.ts',
@@ -123,11 +128,18 @@ export default defineConfig({
         test: {
           ...VIRTUAL_TIME_OPTIONS,
           name: 'acceptance',
-          include: [ACCEPTANCE_TESTS, SANDBOX_TESTS],
-          exclude: [SCENARIO_TESTS, ...SLOW_TESTS, ...REAL_PROCESS_TESTS, ...UNSUPPORTED_ON_PLATFORM],
+          include: QUICK_ACCEPTANCE_TESTS,
+          exclude: UNSUPPORTED_ON_PLATFORM,
         },
       },
-      { test: { ...VIRTUAL_TIME_OPTIONS, name: 'slow', include: SLOW_TESTS } },
+      {
+        test: {
+          ...VIRTUAL_TIME_OPTIONS,
+          name: 'slow',
+          include: [ACCEPTANCE_TESTS, SANDBOX_TESTS],
+          exclude: [SCENARIO_TESTS, ...QUICK_ACCEPTANCE_TESTS, ...REAL_PROCESS_TESTS, ...UNSUPPORTED_ON_PLATFORM],
+        },
+      },
       {
         test: {
           ...VIRTUAL_TIME_OPTIONS,
