@@ -1,9 +1,6 @@
 import { formatWeight } from '../util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints, ok, problem, type Result } from '../util/units.ts';
 
-/** The default weights for `route: replicas`. They end at 50%, where the canary has as many pods as stable. */
-export const DEFAULT_REPLICA_WEIGHTS: readonly BasisPoints[] = [500, 1000, 2000, 5000];
-
 /**
  * Returns the canary's share of all pods. It is rounded down, so that converting the share back gives the same number
  * of pods.

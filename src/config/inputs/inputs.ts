@@ -1,3 +1,4 @@
+import { DEFAULT_WEIGHTS } from '../../model/default-weights.ts';
 import { ALL_COMMANDS } from './commands.ts';
 import { defineInput, formatWorkflowExpression, type InputDefinition, type InputGroup } from './input-definition.ts';
 import { LOAD_INPUTS } from './load-inputs.ts';
@@ -6,10 +7,6 @@ import { NOTIFIER_INPUTS } from './notifier-inputs.ts';
 const GITHUB_TOKEN_EXPRESSION = formatWorkflowExpression('github.token');
 const BOOLEAN_CHOICES = ['true', 'false'] as const;
 
-/** The default of `weights` in percent, for a canary release behind a router. */
-export const DEFAULT_WEIGHT_PERCENTAGES: readonly number[] = [5, 10, 20, 50, 80];
-/** The default weights for `route: replicas` omit 80%, which would need four canary pods for each stable pod. */
-export const DEFAULT_REPLICAS_WEIGHT_PERCENTAGES = DEFAULT_WEIGHT_PERCENTAGES.filter((percent) => percent !== 80);
 /**
  * Blue-green starts with a small step by default, because at 100% there is no stable traffic to compare the canary
  * with.
@@ -232,7 +229,7 @@ const INPUT_TABLE = [
       defineInput({
         name: 'weights',
         type: 'list',
-        defaultDescription: `${DEFAULT_WEIGHT_PERCENTAGES.join(', ')} (without 80 for \`route: replicas\`)`,
+        defaultDescription: `${DEFAULT_WEIGHTS.map((weight) => weight / 100).join(', ')} (without 80 for \`route: replicas\`)`,
         example: '10, 25, 50',
         description: 'The percentage of traffic that the canary gets in each step.',
         details: 'Increasing, above 0, at most 100, with at most one decimal.',

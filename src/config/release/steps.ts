@@ -1,13 +1,8 @@
+import { DEFAULT_REPLICA_WEIGHTS, DEFAULT_WEIGHTS } from '../../model/default-weights.ts';
 import type { RouteChoice, Spec, StepSpec } from '../../model/spec.ts';
 import { ALL_TRAFFIC, type BasisPoints, type Ms } from '../../util/units.ts';
 import { STEP_KEYS } from '../inputs/config-file-shape.ts';
-import {
-  DEFAULT_BLUE_GREEN_PERCENTAGE,
-  DEFAULT_REPLICAS_WEIGHT_PERCENTAGES,
-  DEFAULT_WEIGHT_PERCENTAGES,
-  getInputDefinition,
-  type InputName,
-} from '../inputs/inputs.ts';
+import { DEFAULT_BLUE_GREEN_PERCENTAGE, getInputDefinition, type InputName } from '../inputs/inputs.ts';
 import { reportUnknownKeys } from '../reader/entry-keys.ts';
 import {
   type ConfigReader,
@@ -139,7 +134,8 @@ const warnOfShortInterval = (steps: readonly StepSpec[], reader: ConfigReader): 
 const getDefaultPercentages = (splitBy: SplitBy, isBlueGreen: boolean): readonly number[] => {
   if (splitBy === 'selector') return [0];
   if (isBlueGreen) return [DEFAULT_BLUE_GREEN_PERCENTAGE];
-  return splitBy === 'replicas' ? DEFAULT_REPLICAS_WEIGHT_PERCENTAGES : DEFAULT_WEIGHT_PERCENTAGES;
+  const weights = splitBy === 'replicas' ? DEFAULT_REPLICA_WEIGHTS : DEFAULT_WEIGHTS;
+  return weights.map((weight) => weight / 100);
 };
 
 const buildStepsFromWeights = (reader: ConfigReader, splitBy: SplitBy): readonly StepSpec[] | null => {

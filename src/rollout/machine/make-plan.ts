@@ -3,6 +3,7 @@ import { getMaxBucketWaitPerStep } from '../../analysis/providers/planned-bucket
 import { computeMinStepDuration } from '../../analysis/query-windows.ts';
 import { MIN_FAILURES_FOR_ROLLBACK, ODDS_THRESHOLDS } from '../../analysis/verdict.ts';
 import { createFinding, type Finding } from '../../findings/finding.ts';
+import { DEFAULT_REPLICA_WEIGHTS, DEFAULT_WEIGHTS } from '../../model/default-weights.ts';
 import type {
   Calibration,
   Plan,
@@ -13,7 +14,7 @@ import type {
   Target,
   Timings,
 } from '../../model/plan.ts';
-import { DEFAULT_REPLICA_WEIGHTS, toReplicaSteps } from '../../model/pod-share.ts';
+import { toReplicaSteps } from '../../model/pod-share.ts';
 import { isRouteOwnedByHelm } from '../../model/serving.ts';
 import {
   type AnalysisSpec,
@@ -73,8 +74,6 @@ const DEFAULT_SCRAPE_INTERVAL_MS: Ms = 15_000;
  */
 const MAX_POLL_REQUESTS_PER_MINUTE = 36;
 const MIN_POLL_INTERVAL_MS: Ms = 5_000;
-/** The weights that apply if the user configures none. */
-export const DEFAULT_WEIGHTS = [500, 1_000, 2_000, 5_000, 8_000] as const;
 
 interface StepsWithFindings {
   readonly steps: readonly PlannedStep[];

@@ -2,6 +2,7 @@
 // process, without HTTP.
 
 import { createListRef, type KubeObject, type ObjectCache, POD } from '../../../../src/kube/objects/objects.ts';
+import { DEFAULT_WEIGHTS } from '../../../../src/model/default-weights.ts';
 import type { Plan, Target } from '../../../../src/model/plan.ts';
 import type { VersionStatus } from '../../../../src/model/rollout.ts';
 import type { Spec } from '../../../../src/model/spec.ts';
@@ -13,7 +14,7 @@ import { PRESETS } from '../../../../src/providers/presets/index.ts';
 import type { RunQuery } from '../../../../src/providers/prometheus/response.ts';
 import { fetchQueryHistory, samplePrometheusQuery } from '../../../../src/providers/prometheus/sample.ts';
 import { checkPrometheusQueries } from '../../../../src/providers/prometheus/validate.ts';
-import { buildRolloutPlan, DEFAULT_WEIGHTS } from '../../../../src/rollout/machine/make-plan.ts';
+import { buildRolloutPlan } from '../../../../src/rollout/machine/make-plan.ts';
 import { ok } from '../../../../src/util/units.ts';
 import { deploymentWorkload } from '../../../../src/workloads/deployment/index.ts';
 import type { Scenario } from '../../../sandbox/app/scenario.ts';

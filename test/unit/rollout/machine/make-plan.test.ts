@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import { DEFAULT_WEIGHTS } from '../../../../src/model/default-weights.ts';
 import type { Plan } from '../../../../src/model/plan.ts';
 import type { Spec } from '../../../../src/model/spec.ts';
 import {
   buildRolloutPlan,
-  DEFAULT_WEIGHTS,
   estimateMinRolloutDuration,
   type PlanInputs,
 } from '../../../../src/rollout/machine/make-plan.ts';
