@@ -64,7 +64,7 @@ export const createCommitStatusReporter = (options: StatusReporterOptions): Repo
       ...commit,
       ...status,
       context,
-      ...(runUrl === null ? {} : { target_url: withClusterIdFragment(runUrl, mark) }),
+      ...(runUrl === null ? {} : { target_url: appendClusterIdToUrl(runUrl, mark) }),
     });
     if (!response.ok) return errors.recordProblem(response.problem);
     lastWrittenKey = key;
@@ -153,7 +153,7 @@ export interface CommitStatus {
  * Stores the release's exact status in the URL fragment, which does not change the link's target. GitHub's four commit
  * states are too coarse, and a status has no other field for it.
  */
-export const withStatusFragment = (runUrl: string, standing: ClusterReleaseStatus): string => `${runUrl}#${standing}`;
+export const appendStatusToUrl = (runUrl: string, standing: ClusterReleaseStatus): string => `${runUrl}#${standing}`;
 
 /**
  * Infers the release's status from the state and the description, for a commit status whose URL has no status fragment.
@@ -242,7 +242,7 @@ export const parseCommitStatusName = (context: string): ReportTarget | null => {
  * Stores the cluster's hash in the URL fragment, which does not change the link's target. A commit status has no other
  * field for it.
  */
-const withClusterIdFragment = (runUrl: string, clusterId: string | null): string =>
+const appendClusterIdToUrl = (runUrl: string, clusterId: string | null): string =>
   clusterId === null ? runUrl : `${runUrl}#cluster-${clusterId}`;
 
 interface StatusNameClaim {

@@ -25,12 +25,12 @@ import { type RunContext, resolvePullRequestHead } from '../context.ts';
 import { createCoalescingWriter } from '../latest-only.ts';
 import { findRunContextForReport, type ReportTarget, resolveReportTarget } from '../report-target.ts';
 import {
+  appendStatusToUrl,
   buildCommitStatusName,
   type CommitRef,
   type CommitStatus,
   fetchCommitStatuses,
   parseCommitStatus,
-  withStatusFragment,
 } from '../status.ts';
 import { toCommitStatusDescription, withoutDeploymentPrefix } from '../status-text.ts';
 import {
@@ -322,7 +322,7 @@ const postCommitStatus = async (
     description: toCommitStatusDescription(statusUpdate.line),
     ...(statusUpdate.runUrl === null
       ? {}
-      : { target_url: withStatusFragment(statusUpdate.runUrl, statusUpdate.standing) }),
+      : { target_url: appendStatusToUrl(statusUpdate.runUrl, statusUpdate.standing) }),
   });
   return response.ok ? ok(parseCommitStatus(response.value)) : response;
 };

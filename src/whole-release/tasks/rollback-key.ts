@@ -21,12 +21,12 @@ import {
   writeWithConflictRetry,
 } from './task.ts';
 
-const buildRollbackKeyRef = ({ namespace, name }: ObjectRef): ObjectRef =>
+const buildEncryptionKeySecretRef = ({ namespace, name }: ObjectRef): ObjectRef =>
   createObjectRef(SECRET, namespace, truncateNameWithHash(`${name}-rollback-key`, 253));
 
 /** The result's value is null if the key does not exist, or if the credentials may not read it. */
 export const readRollbackKey = async (cluster: Cluster, stable: ObjectRef): Promise<CallResult<Uint8Array | null>> => {
-  const result = await cluster.read(buildRollbackKeyRef(stable), createApiTimeoutSignal());
+  const result = await cluster.read(buildEncryptionKeySecretRef(stable), createApiTimeoutSignal());
   if (result.kind === 'missing' || result.kind === 'forbidden') return { kind: 'ok', value: null };
   if (result.kind !== 'ok') return result;
   const key = Buffer.from(asString(asRecord(result.value['data'])['key']) ?? '', 'base64');
@@ -39,7 +39,7 @@ export const readRollbackKey = async (cluster: Cluster, stable: ObjectRef): Prom
 export const loadRollbackKey = async (context: TaskContext): Promise<TaskInput<Uint8Array | null>> => {
   if (context.plan.via !== 'apply') return ok(null);
   const key = await readRollbackKey(context.application.cluster, context.stable);
-  if (key.kind !== 'ok') return problem(toTaskErrorResult(context, buildRollbackKeyRef(context.stable), key));
+  if (key.kind !== 'ok') return problem(toTaskErrorResult(context, buildEncryptionKeySecretRef(context.stable), key));
   return ok(key.value);
 };
 
@@ -48,7 +48,7 @@ const createRollbackKeyIfMissing = async (context: TaskContext): Promise<TaskRes
   if (!stable.ok) return stable.problem;
   const owner = stable.value;
   if (owner === null) return TASK_DONE;
-  const ref = buildRollbackKeyRef(context.stable);
+  const ref = buildEncryptionKeySecretRef(context.stable);
   return writeWithConflictRetry(context, ref, (live) =>
     live === null ? buildCreateObjectRequest(ref, buildRollbackKeySecret(ref, owner)) : null,
   );
