@@ -1,4 +1,4 @@
-// The properties of every stage. Code outside a stage's own handlers reads this table instead of comparing stage names.
+// The properties of every stage. Code that applies to a group of stages reads this table instead of listing their names.
 // The flags are looked up by the stage's name, and are never saved.
 import type { Stage, StageName } from './rollout.ts';
 
