@@ -223,8 +223,8 @@ export const readRunAttempt = (environment: EnvironmentVariables, payload: unkno
   const upstream = getJsonField(payload, 'workflow_run');
   const order = readUpstreamRunOrder(environment, upstream) ?? readCurrentRunOrder(environment, payload);
   if (order === null) return {};
-  // Re-running the upstream run starts this workflow again. That is as deliberate as re-running this workflow, so both
-  // count as attempts.
+  // With a `workflow_run` trigger, re-running the upstream workflow starts this workflow again. A user does that as
+  // deliberately as re-running this workflow, so both kinds of re-run raise the attempt number.
   const attempt =
     (parsePositiveInteger(environment['GITHUB_RUN_ATTEMPT']) ?? 1) + (getJsonNumber(upstream, 'run_attempt') ?? 1) - 1;
   const step = computeShortHash(

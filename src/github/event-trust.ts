@@ -14,8 +14,8 @@ export type EventSender =
       /** True if a fork's pull request may have triggered the run, although the event does not show it. */
       readonly hidesFork: boolean;
       /**
-       * True if the upstream run was itself triggered by `workflow_run`. GitHub reports only the last link of such a
-       * chain.
+       * True if the run that triggered this one was itself triggered by `workflow_run`. The event that started such a
+       * chain of runs is unknown, because GitHub reports only the previous run.
        */
       readonly isLongChain: boolean;
     };
@@ -43,8 +43,8 @@ const WRITE_ACCESS_EVENTS: ReadonlySet<string> = new Set([
 const WRITE_ACCESS_PULL_ACTIONS: ReadonlySet<string> = new Set(['auto_merge_enabled', 'enqueued', 'synchronize']);
 
 /**
- * The runs of these pull request events do not reliably show whether the branch is in a fork. `workflow_run` can hide
- * any event.
+ * After these events, a workflow run's data does not reliably show whether a pull request from a fork caused it.
+ * `workflow_run` is listed because any event may have started its chain of runs.
  */
 const EVENTS_THAT_HIDE_FORKS: ReadonlySet<string> = new Set([
   'issue_comment',
@@ -91,8 +91,8 @@ export const classifyEventSender = (event: string, payload: unknown): EventSende
     }
     case 'deployment':
     case 'deployment_status': {
-      // A user needs push access to create a deployment. GitHub Apps also deploy previews of anyone's pull request, so
-      // they are trusted only for production.
+      // A user who creates a GitHub deployment must have push access, and is therefore trusted. GitHub Apps also deploy
+      // previews of anyone's pull request, so an App is trusted only for a production environment.
       const isProduction = getJsonBoolean(payload, 'deployment', 'production_environment') === true;
       return isProduction || getJsonString(sender, 'type') === 'User'
         ? TRUSTED_SENDER
@@ -104,8 +104,9 @@ export const classifyEventSender = (event: string, payload: unknown): EventSende
 };
 
 /**
- * Classifies the sender of the run that triggered this `workflow_run`. Its `actor` caused the original event, and stays
- * the same on a re-run. GitHub passes `actor` from run to run, and nothing else is known about a longer chain.
+ * Classifies the sender of the upstream run that triggered this `workflow_run`. That run's `actor` is the user who
+ * caused the original event, and stays the same on a re-run. In a longer chain of runs, GitHub passes `actor` from run
+ * to run, but reports nothing else about the original event.
  */
 const classifyUpstreamRunSender = (run: unknown): EventSender => {
   const event = getJsonString(run, 'event') ?? 'workflow_run';

@@ -74,7 +74,8 @@ export const createGitHubOutbox = ({ client, settings, clusterMark, onFinalRepor
   });
   const onReportProblem: OnProblem = (problem) => {
     const isFinal = conclusion !== null || endedRollouts.size > 0;
-    // After a 401 the reporters send nothing more, but the post step may get a new token.
+    // After a 401 the reporters send nothing more to GitHub. The reports are kept for the action's post step, which may
+    // get a new token.
     hasFailed ||= problem.kind === 'unauthorised' || (isFinal && isTransientGitHubProblem(problem));
     retryAt = problem.retryAt ?? retryAt;
   };

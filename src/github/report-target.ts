@@ -4,7 +4,7 @@ import type { RunContext } from './context.ts';
 
 /**
  * The Deployment that a pull request comment and a commit status report on. All runs for the same Deployment and
- * cluster share one of each.
+ * cluster update the same comment and the same commit status.
  */
 export interface ReportTarget {
   /** The Deployment's namespace. Null if it is unknown, before the kubeconfig's context has been read. */

@@ -22,13 +22,16 @@ import type { ReportTarget, UnnamedClusterHooks } from './report-target.ts';
 import { createCommitStatusReporter } from './status.ts';
 
 /**
- * This key changes when an approval is awaited, a user gives a command, or the rollout pauses, rolls back or ends. Such
- * changes are always reported.
+ * Builds a key that changes when an approval is awaited, a user gives a command, or the rollout pauses, rolls back or
+ * ends. A change of this key is always reported to GitHub, even if little of the rate limit is left.
  */
 const buildMilestoneKey = ({ phase, asked, paused, approval }: Rollout): string =>
   JSON.stringify([['preparing', 'progressing', 'promoting'].includes(phase) || phase, asked.length, paused, approval]);
 
-/** This key changes as the rollout progresses. Such changes are reported only while the GitHub rate limit has room. */
+/**
+ * Builds a key that changes as the rollout progresses, for example to its next step. A change of this key is reported
+ * only while enough of the GitHub rate limit is left.
+ */
 const buildProgressKey = ({ phase, step, waits, workflows = [] }: Rollout): string =>
   JSON.stringify([
     phase,
@@ -38,8 +41,8 @@ const buildProgressKey = ({ phase, step, waits, workflows = [] }: Rollout): stri
   ]);
 
 /**
- * True if a more informative state follows within seconds, once the new weight is in effect or the check has a workflow
- * run to link to.
+ * True if the rollout's state is not worth a GitHub write, because a more informative state follows within seconds.
+ * This is the case while a new canary weight is taking effect, and while a workflow check has no run to link to yet.
  */
 const isRolloutStateShortLived = ({ phase, stage, workflows = [] }: Rollout): boolean =>
   (phase === 'progressing' && !hasStageFlag(stage, 'holdsStep')) ||
@@ -70,8 +73,8 @@ const withReportThrottling = (reporter: Reporter, client: Pick<GitHubClient, 'is
 };
 
 /**
- * With `auto`, a report is written if there is a token and a pull request or commit for it. With `true`, a missing pull
- * request also causes a warning.
+ * Controls whether the pull request comment or the commit status is written. With `auto`, it is written if there is a
+ * token and a pull request or commit to write to. With `true`, a missing pull request also causes a warning.
  */
 export type ReportMode = 'auto' | 'true' | 'false';
 
@@ -232,7 +235,8 @@ interface SummaryFile extends Pick<SummaryReporter, 'path'> {
 export const createJobSummaryWriter = ({ context, warn }: Pick<SummaryOptions, 'context' | 'warn'>): SummaryFile => {
   let path: string | null = null;
   let hasWarned = false;
-  // The toolkit's `summary` is a singleton that caches its buffer and its path, so each writer gets its own copy.
+  // `summary` from @actions/core is a singleton that caches its buffer and its file path, so each job summary writer
+  // gets its own copy.
   const jobSummary = Object.create(summary) as typeof summary;
   const write = async (text: string): Promise<void> => {
     try {

@@ -25,7 +25,8 @@ export interface ResendOptions {
 }
 
 /**
- * The wait is limited because a waiting job blocks its concurrency group, and the next release may be an urgent fix.
+ * The longest time that a job waits to resend its reports to GitHub. A waiting job blocks its concurrency group, and
+ * the next release in that group may be an urgent fix.
  */
 const MAX_RESEND_WAIT_MS: Ms = 10 * 60_000;
 /** The delay before each attempt to resend the reports. */
@@ -65,8 +66,8 @@ const trySendReports = async (
   const client = withProblemListener(
     createGitHubClient({ token, apiUrl: context.apiUrl, waits }),
     (problem, [route]) => {
-      // A failed read or a 404 loses no report, because the reporters tolerate some failed reads and recreate a deleted
-      // comment.
+      // A failed read or a 404 alone is no reason to send the reports again. The reporters tolerate some failed reads,
+      // and recreate a pull request comment that was deleted.
       const isWriteLost = !route.startsWith('GET ') && problem.kind !== 'not-found';
       if (isWriteLost || isTransientGitHubProblem(problem) || problem.kind === 'unauthorised') problems.push(problem);
     },
@@ -93,8 +94,9 @@ const trySendReports = async (
 };
 
 /**
- * Skips a write if a later step or job has reported since `reportedAt`. Post steps run in reverse order, so "paused"
- * would otherwise overwrite "promoted". Combined reports are exempt, because they are rendered from the current commit
+ * Wraps the GitHub client so that a resent report is skipped if a later step or job has reported since `reportedAt`.
+ * Post steps run in reverse order, so an earlier step's "paused" would otherwise overwrite a later step's "promoted".
+ * Combined reports of several clusters or services are exempt, because they are rendered from the current commit
  * statuses.
  */
 const withoutSupersededWrites = (client: GitHubClient, reportedAt: Ms): GitHubClient => {
@@ -113,7 +115,8 @@ const withoutSupersededWrites = (client: GitHubClient, reportedAt: Ms): GitHubCl
     const latest = asArray(current.ok ? getJsonField(current.value, 'statuses') : []).find(
       (status) => getJsonString(status, 'context') === context,
     );
-    // A final status overwrites a newer `pending` status, which may come from another post step's retry.
+    // A newer commit status is normally kept. The exception is that a final status replaces a newer `pending` one,
+    // which may only be an old report that another post step has resent.
     if (
       isNewerThanReport(latest, 'created_at') &&
       (state === 'pending' || getJsonString(latest, 'state') !== 'pending')

@@ -2,9 +2,9 @@ import { computeShortHash } from '../kube/objects/fencing-tokens.ts';
 import type { RunContext } from './context.ts';
 
 /**
- * A hidden line that identifies the cluster and the run that wrote a comment. The same Deployment has the same marker
- * in two unnamed clusters, and one cluster's result must not overwrite the other's. The line holds only hashes, and is
- * untrusted when it is read back.
+ * A hidden line in a pull request comment that identifies the cluster and the run that wrote it. Without it, two
+ * unnamed clusters with the same Deployment would edit the same comment, and overwrite each other's result. The line
+ * holds only hashes, and is untrusted when it is read back.
  */
 export interface CommentSignature {
   /**
@@ -44,18 +44,19 @@ interface SignedComment {
 }
 
 /**
- * True if the same workflow wrote the comment for another commit, which makes it obsolete. A cluster that is recreated
- * for each run gets a new hash each time.
+ * True if the same workflow wrote the pull request comment for another commit, which makes the comment obsolete. The
+ * cluster hashes are not compared, because a cluster that is recreated for each run gets a new hash each time.
  */
 const isFromEarlierCommit = (otherSignature: CommentSignature, ownSignature: CommentSignature): boolean =>
   otherSignature.flow === ownSignature.flow && otherSignature.commit !== ownSignature.commit;
 
 /**
- * Selects the comment that this run may edit. Returns null if the run must create a new one.
+ * Selects the pull request comment that this run may edit. Returns null if the run must create a new one.
  *
- * A run with an unknown cluster does not edit comments about the same commit. `currentComment` is the latest state of
- * the comment that this run last wrote. If another cluster has taken it over, no obsolete comment is reused, because
- * that comment itself may look obsolete.
+ * A run that cannot identify its cluster does not edit another run's comment about the same commit.
+ *
+ * `currentComment` is the latest state of the comment that this run last wrote. If another cluster has overwritten it,
+ * this run does not reuse a comment about an earlier commit, because the overwritten comment may itself look like one.
  */
 export const selectCommentToEdit = <Comment extends SignedComment>(
   comments: readonly Comment[],

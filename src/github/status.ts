@@ -90,8 +90,8 @@ export const createCommitStatusReporter = (options: StatusReporterOptions): Repo
   };
   return {
     name: 'commit status',
-    // A rollout that a sweep or another release ends gets its final status only from this call, because the run
-    // concludes with a different outcome.
+    // If this run ends another run's rollout, in a sweep or by replacing it, only `report` sets that rollout's final
+    // commit status. `conclude` receives the outcome of this run instead.
     report: (rollout) => updateStatus(toReportSubject(rollout)),
     conclude: (outcome) => updateStatus(outcome),
   };
@@ -113,8 +113,9 @@ const createWriterPerStatus = (write: SubmitUpdate): ((statusKey: string) => Sub
 };
 
 /**
- * Returns null if the run should set no commit status. A plan releases nothing, and a run that found the lock held
- * would overwrite the status of the lock's holder.
+ * Maps a run's outcome to a GitHub commit state, or to null if the run should set no commit status. The `plan` command
+ * sets none because it releases nothing. A run that found the rollout lock held sets none because it would overwrite
+ * the status of the lock's holder.
  */
 const toCommitState = (subject: ReportSubject): CommitState | null => {
   if (subject.kind === 'running') return 'pending';
@@ -150,8 +151,8 @@ export interface CommitStatus {
 }
 
 /**
- * Stores the release's exact status in the URL fragment, which does not change the link's target. GitHub's four commit
- * states are too coarse, and a status has no other field for it.
+ * Stores the release's exact status in the fragment of the commit status's URL, where it does not change the link's
+ * target. GitHub's four commit states are too coarse, and a commit status has no other field for this value.
  */
 export const withStatusFragment = (runUrl: string, standing: ClusterReleaseStatus): string => `${runUrl}#${standing}`;
 
@@ -214,8 +215,8 @@ export const fetchCommitStatuses = async (
 const MAX_STATUS_NAME_LENGTH = 200;
 
 /**
- * The cluster follows in parentheses, as in the names of GitHub's matrix jobs. Kubernetes names cannot contain
- * parentheses, so the name is unambiguous.
+ * Builds a commit status name with the cluster in parentheses at the end, as in the names of GitHub's matrix jobs.
+ * Kubernetes names cannot contain parentheses, so the cluster cannot be confused with the Deployment's name.
  */
 const formatStatusNameWithCluster = (target: ReportTarget, cluster: string | null): string => {
   const name = ['canary-rollout', target.namespace, target.deployment].filter((part) => part !== null).join('/');
@@ -239,8 +240,8 @@ export const parseCommitStatusName = (context: string): ReportTarget | null => {
 };
 
 /**
- * Stores the cluster's hash in the URL fragment, which does not change the link's target. A commit status has no other
- * field for it.
+ * Stores the cluster's hash in the fragment of the commit status's URL, where it does not change the link's target. A
+ * commit status has no other field for the hash.
  */
 const withClusterIdFragment = (runUrl: string, clusterId: string | null): string =>
   clusterId === null ? runUrl : `${runUrl}#cluster-${clusterId}`;
@@ -260,8 +261,8 @@ export interface CommitRef {
 }
 
 /**
- * A run checks the owner of its status name this many times, and again before its final update. Two jobs that started
- * together may have claimed the same name.
+ * A run checks this many times whether another cluster uses its commit status name, and again before its final update.
+ * One check is not enough, because two jobs that started together may both have found the name unused.
  */
 const INITIAL_LOOKUP_COUNT = 2;
 

@@ -88,8 +88,8 @@ export const createWorkflowsClient = (options: WorkflowsOptions): Workflows => {
   };
 
   /**
-   * Finds the workflow run whose name contains the request's id. Any other run may be testing a different canary, even
-   * if everything else matches.
+   * Finds the workflow run whose name contains the id of the requested check. A run without that id is never accepted,
+   * even if everything else matches, because it may be testing a different canary.
    */
   const findRunByCheckId = async ({
     file,
@@ -119,8 +119,8 @@ export const createWorkflowsClient = (options: WorkflowsOptions): Workflows => {
   const { fetchDeclaredInputs, ...finder } = createWorkflowFinder(options);
   const dispatch = createWorkflowDispatcher(call, fetchDeclaredInputs);
   /**
-   * Maps each workflow file to the id of this job's last dispatch, if GitHub confirmed it. A request with a different
-   * id cannot have a run yet.
+   * Maps each workflow file to the check id of this job's last dispatch, if GitHub confirmed that dispatch. A check
+   * with a different id has not been dispatched yet, so there is no need to search for its run.
    */
   const lastConfirmedIds = new Map<string, string>();
 
@@ -129,7 +129,8 @@ export const createWorkflowsClient = (options: WorkflowsOptions): Workflows => {
     needsRunName: isGitHubEnterpriseServer(apiUrl),
     poll: pollRun,
     start: async (request) => {
-      // The workflow may already be running, if the response to an earlier dispatch was lost or its runner died.
+      // Unless the check is known to be new, GitHub is searched for its run first. The workflow may already be running,
+      // if the response to an earlier dispatch was lost or the runner that sent it died.
       const isNew = (lastConfirmedIds.get(request.file) ?? request.id) !== request.id;
       lastConfirmedIds.delete(request.file);
       const lookup = isNew ? null : await findRunByCheckId(request);
@@ -186,7 +187,10 @@ const WORKFLOWS_FOLDER = '.github/workflows';
 export const readDispatchableRef = (environment: EnvironmentVariables): string | null =>
   /^refs\/(?:heads|tags)\/(?!gh-readonly-queue\/)(.+)$/.exec(environment['GITHUB_REF'] ?? '')?.[1] ?? null;
 
-/** No branch can have this name (see git-check-ref-format), so a dispatch on it never starts a run. */
+/**
+ * A Git ref that no branch can have (see git-check-ref-format). Dispatching a workflow on it tests the token's
+ * permission without starting a run.
+ */
 const INVALID_REF = 'canary-rollout..nowhere';
 
 interface WorkflowFinder extends Pick<Workflows, 'find' | 'explainCannotDispatch'> {
@@ -207,8 +211,8 @@ const createWorkflowFinder = ({ client, repository, ref, parse }: WorkflowFinder
   };
 
   /**
-   * `problem` is the error from fetching the workflow. If the token can read neither files nor workflows, the result is
-   * `unknown` instead of `missing`.
+   * Builds the result for a workflow that could not be fetched, where `problem` is the error of that request. If the
+   * token can read neither files nor workflows, the result is `unknown` instead of `missing`.
    */
   const explainMissingWorkflow = async (branch: string, problem: GitHubProblem): Promise<WorkflowLookupResult> => {
     const listing = await fetchContents(WORKFLOWS_FOLDER, branch);

@@ -13,7 +13,10 @@ const TARGETS_BY_PROVIDER: Readonly<Record<string, readonly [input: string, secr
   event: ['events-webhook', "this URL. The payload is a CloudEvent, not Flagger's format"],
 };
 
-/** The controller's webhook URL is a secret and is never read, so the user must create a repository secret for it. */
+/**
+ * Converts a Flagger or Argo Rollouts alert provider to a notification input. The provider's webhook URL is a secret
+ * that `migrate` never reads, so the user must create a repository secret for it.
+ */
 export const convertAlertProvider = (field: SourceField, type: string): ConversionRow => {
   const [input, secretDescription] = getOwnProperty(TARGETS_BY_PROVIDER, type) ?? [];
   if (input === undefined)

@@ -74,7 +74,10 @@ const convertKruiseTrafficRouting = (routing: SourceField): readonly ConversionR
   ];
 };
 
-/** Converts a condition to a value for `match`. Returns null unless it consists of one exact header. */
+/**
+ * Converts a Kruise Rollout's match condition to a value for the `match` input. Returns null unless the condition
+ * consists of one exact header.
+ */
 const convertKruiseMatchToCohort = (condition: SourceField): string | null => {
   const [header, ...otherHeaders] = listFieldItems(getSubfield(condition, 'headers'));
   if (header === undefined || otherHeaders.length > 0 || listChildFields(condition).length !== 1) return null;

@@ -99,7 +99,8 @@ export const convertDeploymentReference = (
 export const convertSourceNamespace = (source: SourceObject): ConversionRow => {
   const field = getSubfield(getRootField(source), 'metadata', 'namespace');
   const { namespace } = source;
-  // A namespace with a brace is not copied, because the workflow could evaluate it as an expression.
+  // A namespace that contains `{` is not copied into the generated workflow, because GitHub Actions could evaluate it
+  // as an expression.
   if (namespace === null || namespace.includes('{'))
     return buildManualStepRow(
       field,

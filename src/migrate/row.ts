@@ -53,7 +53,10 @@ export const mapFieldToConfig = (field: SourceField, config: ConfigValues): Conv
   buildConvertedRow(field, formatBacktickList(Object.keys(config)), config);
 export const markRowAsRemark = (row: ConversionRow): ConversionRow => ({ ...row, isRemark: true });
 
-/** Returns no row for an invalid duration, so that the report lists the field as unrecognised. */
+/**
+ * Converts a duration field to the setting `key`. For an invalid duration it returns no row, so that the migration
+ * report lists the field as unrecognised.
+ */
 export const mapDurationToConfig = (field: SourceField, key: string): readonly ConversionRow[] => {
   const duration = readFieldDuration(field);
   return duration === null ? [] : [mapFieldToConfig(field, { [key]: formatDurationInput(duration) })];
@@ -84,8 +87,8 @@ const isFieldEmpty = (field: SourceField): boolean =>
   field.value === '' || (typeof field.value === 'object' && listChildFields(field).length === 0);
 
 /**
- * Adds a row for each nested field that has none, so that fields of newer controller versions are never dropped
- * silently.
+ * Adds a row to the migration report for each nested field that has none, so that fields from newer versions of Flagger
+ * or Argo Rollouts are never dropped silently.
  */
 export const buildUnrecognisedFieldRows = (
   field: SourceField,

@@ -23,7 +23,10 @@ export const ONE_MINUTE_MS: Ms = 60_000;
 /** A step with this weight is added if the source has no partial traffic step. */
 export const FALLBACK_WEIGHT_PERCENT = 10;
 const HOUR_MS: Ms = 60 * ONE_MINUTE_MS;
-/** The steps must fit into the default `timeout`, less one hour for pod startup and promotion. */
+/**
+ * If the converted steps take longer than this, `timeout` is raised. The value is the default `timeout`, less one hour
+ * for pod startup and promotion.
+ */
 const MAX_STEPS_DURATION_MS: Ms = 4 * HOUR_MS;
 
 export const APPROVAL_STEP_NOTE =
@@ -32,8 +35,8 @@ export const APPROVAL_BEFORE_JOB_NOTE =
   'To require approval before the job starts, give it an `environment` with required reviewers.';
 
 /**
- * The other tools accept a weight that is smaller than one pod's share, so the converted release sets `allow:
- * rounding`.
+ * Converts a release without a router to a traffic split by pod count. It sets `allow: rounding`, because the tool
+ * being replaced accepts a weight that is smaller than one pod's share of the traffic.
  */
 export const buildReplicaSplitRow = (field: SourceField): ConversionRow =>
   buildChangedRow(

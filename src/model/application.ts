@@ -18,7 +18,7 @@ export interface ApplicationSpec {
   /** The arguments of the `helm` input. They may contain secrets. */
   readonly helm: string | null;
   readonly apply: readonly string[];
-  /** The values of the `image` input, which also apply to followers and migrations. */
+  /** The values of the `image` input. They also apply to the workloads in `followers` and the Jobs in `migrations`. */
   readonly images: readonly string[];
   /** The workloads to update after the promotion, as `KIND/NAME` entries or as one label selector. */
   readonly followers: string | null;
@@ -29,8 +29,8 @@ export interface ApplicationSpec {
   /** The digest that identifies the release. It is set once the release's files have been read. */
   readonly digest?: string;
   /**
-   * The digest that this action computed for the same chart at commit bbafa646, so that a state saved by that version
-   * still matches.
+   * The release digest of the same Helm chart, as the action's version at commit bbafa646 computed it. With it, a
+   * rollout that was started by that version is still recognised as the same release.
    */
   readonly earlierDigest?: string;
   /** True if the user set the `namespace` input. */
@@ -56,8 +56,8 @@ const changeSchema = z.object({
   ref: applicationRefSchema,
   action: z.enum(['create', 'update', 'restart', 'delete']),
   /**
-   * When the change is applied: `before` the canary starts, as part of what the `canary` tests, `after` stable is
-   * updated, or `last`, once the followers are ready.
+   * When the change is applied. `before` is before the canary starts, and `canary` is as part of what the canary tests.
+   * `after` is after stable is updated, and `last` is once the workloads in `followers` are ready.
    */
   when: z.enum(['before', 'canary', 'after', 'last']),
   /** The images to set on a workload that is listed in `followers`. */
@@ -90,15 +90,18 @@ const migrationSchema = z.object({
   /** When the migration runs. Helm's post-upgrade hooks run `after` the upgrade. */
   when: z.enum(['before', 'after']),
   /**
-   * Identifies this execution of the migration. If an object with this value already exists, the migration is not run
-   * again.
+   * Identifies this execution of the migration, and is written to an annotation on its Job or hook. If the object
+   * already exists with this value, the migration is not run again.
    */
   mark: textSchema,
   /** True if an object left behind by an earlier release is deleted before the migration is created. */
   replaces: z.boolean(),
   /** The results after which the migration's object is deleted, as a Helm hook's delete policy requests. */
   deleteOn: z.array(z.enum(['succeeded', 'failed'])).max(2),
-  /** The Job's `ttlSecondsAfterFinished`. It is set on the Job only after the Job's result has been saved. */
+  /**
+   * The migration Job's `ttlSecondsAfterFinished`. It is set on the Job only after the Job's result has been saved, so
+   * that Kubernetes cannot delete the Job before then.
+   */
   ttl: countSchema.exactOptional(),
   /** The time limit of a Helm hook, which is Helm's `--timeout`. Unset for other migrations. */
   timeoutMs: durationSchema.exactOptional(),
@@ -109,7 +112,10 @@ export type PlannedMigration = Infer<typeof migrationSchema>;
 export const applicationSchema = z.object({
   /** The input with which the application is released. */
   via: z.enum(['helm', 'apply', 'followers']),
-  /** The digest that identifies the release. A workflow job whose files have a different digest does not apply them. */
+  /**
+   * The digest of the release's files and inputs. A later workflow job whose files have a different digest does not
+   * apply them, because they belong to a different release.
+   */
   digest: textSchema,
   /** With `command: rollback`, the digest of the release that is being undone. */
   undoes: textSchema.exactOptional(),
@@ -132,18 +138,27 @@ export const applicationSchema = z.object({
       /** The latest Helm revision when the plan was made, or 0 if there was none. */
       revision: countSchema,
       rollbackTo: countSchema.exactOptional(),
-      /** True if the chart contains the route or the autoscaler. Both are then restored before Helm runs. */
+      /**
+       * True if the Helm chart contains the route or the autoscaler. The rollout then undoes its changes to both before
+       * Helm runs, because Helm would overwrite the canary weights or fail on them.
+       */
       ownsRoute: flagSchema,
       /** True if Helm uses server-side apply for this release. */
       isServerSide: flagSchema,
       /**
-       * True if the chart generates values, such as a password. The rollout then keeps the values from the first
-       * rendering.
+       * True if the Helm chart generates values, such as a random password. Each rendering would produce new ones, so
+       * the rollout keeps the values from the first rendering.
        */
       hasGenerated: flagSchema,
-      /** True if a Helm hook may hold data. Helm then gets `--no-hooks`, and the action runs the hooks itself. */
+      /**
+       * True if one of the chart's hooks may hold data, such as a volume, that would be lost if Helm deleted the hook.
+       * Helm then gets `--no-hooks`, and the action runs the hooks itself.
+       */
       guardsHooks: flagSchema,
-      /** Helm's `--timeout`. A later job needs it to wait for the Helm process of a job that was killed. */
+      /**
+       * Helm's `--timeout`. If a workflow job is killed while Helm runs, the next job uses this value to decide how
+       * long to wait for that Helm process.
+       */
       timeoutMs: durationSchema.exactOptional(),
     })
     .exactOptional(),
@@ -151,7 +166,10 @@ export const applicationSchema = z.object({
 export type PlannedApplication = Infer<typeof applicationSchema>;
 
 export const applicationProgressSchema = z.object({
-  /** The start time of each task, by task key. Only tasks that the next run must know about are recorded. */
+  /**
+   * The start time of each task of the release, such as a migration or the Helm upgrade, by task key. A task is
+   * recorded only if a run that takes over must know that it has started.
+   */
   started: z.record(textSchema, instantSchema),
   /** The keys of the tasks that have finished. */
   done: z.array(textSchema).max(6 * MAX_APPLICATION_CHANGES),
@@ -166,8 +184,8 @@ export const NO_APPLICATION_PROGRESS: ApplicationProgress = { started: {}, done:
 export type ApplicationStep = 'prepare' | 'promote' | 'revert' | 'finish' | 'clean-up';
 
 /**
- * The first rendering of the objects for which a Helm chart generates values. It is stored in a Secret, not in the
- * rollout state.
+ * The objects in which a Helm chart generates values, such as random passwords, as they were first rendered. They are
+ * stored in a Secret, not in the rollout state.
  */
 export const generatedDocumentsSchema = z.array(
   z.object({
@@ -186,7 +204,7 @@ export const releaseRecordSchema = z.object({
   template: textSchema.exactOptional(),
   changes: z.array(changeSchema.pick({ ref: true, action: true, when: true })).max(MAX_APPLICATION_CHANGES),
   migrations: z.array(textSchema).max(200),
-  /** True if all followers became ready. */
+  /** True if all workloads in `followers`, which are updated after the promotion, became ready. */
   isComplete: flagSchema,
 });
 export type ReleaseRecord = Infer<typeof releaseRecordSchema>;

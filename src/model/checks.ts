@@ -34,8 +34,9 @@ export type SmokeOutcome =
   | { readonly kind: 'unasked'; readonly code: ReasonCode; readonly why: string };
 
 /**
- * Accepts a workflow's file name in `.github/workflows`, or the workspace path of a Job manifest. A workflow's name is
- * used in URLs. A Job's path always contains a slash, and is only compared and displayed.
+ * Accepts a workflow's file name in `.github/workflows`, or the workspace path of a Job manifest. A workflow's name may
+ * not contain a slash or backslash, because it is used in URLs. A Job's path always contains a slash, and can be
+ * checked more loosely because it is only compared and displayed.
  */
 const workflowFileSchema = z.string().regex(/^[^/\\\p{C}]{1,200}\.ya?ml$|^(?=.*\/)\P{C}{1,202}$/u);
 
@@ -59,8 +60,8 @@ export type WorkflowCheck = Omit<PlannedWorkflow, 'ref'>;
 /** A Kubernetes Job that tests the canary. It is planned, awaited and cancelled in the same way as a workflow check. */
 export interface JobCheck extends WorkflowCheck {
   /**
-   * The Job manifest, with placeholders. It is never saved, because anyone who can write the state could then run any
-   * pod as any ServiceAccount.
+   * The Job manifest, with placeholders. It is never saved in the rollout state. Otherwise anyone who can edit the
+   * state ConfigMap could change the manifest, and have any pod run as any ServiceAccount.
    */
   readonly manifest: Json;
 }
@@ -93,7 +94,8 @@ export const requestedCheckSchema = z.object({
   /** The index of the step that the check tests, or -1 for a check that must pass before the canary gets users. */
   step: z.number().int().min(-1),
   /**
-   * When the check was requested. A takeover moves this time forward by the period in which no job polled the check.
+   * When the check was requested. When another workflow job takes over the rollout, this time moves forward by the
+   * period in which no job polled the check, so that the gap does not count towards the check's time limit.
    */
   askedAt: instantSchema,
   /** When the check reached its final state, or null until then. */

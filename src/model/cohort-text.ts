@@ -2,8 +2,8 @@ import { z } from 'zod';
 import type { Infer } from './schema.ts';
 
 /**
- * A cohort's name and value are written into the matches, regular expressions and annotations of every router. They may
- * therefore contain no character that has a special meaning there.
+ * A cohort is a header or cookie that routes a request to the canary. Its name and value are written into each router's
+ * matches, regular expressions and annotations, so they may not contain characters that have a special meaning there.
  */
 export const COHORT_NAME_PATTERN: RegExp = /^[A-Za-z0-9][A-Za-z0-9_-]{0,63}$/;
 export const COHORT_VALUE_PATTERN: RegExp = /^[A-Za-z0-9][A-Za-z0-9_-]{0,63}$/;

@@ -130,8 +130,8 @@ const sendJsonRequest = async (sender: ApiSender, call: ApiCall, signal: AbortSi
 };
 
 /**
- * Fills in `kind` and `apiVersion`, which list items lack. A delete may return a Status instead of the object, and its
- * name is then empty.
+ * Converts an API response to a Kubernetes object, and fills in `kind` and `apiVersion`, which list items lack. A
+ * delete may return a Status instead of the object, and the result's name is then empty.
  */
 const toKubeObjectResult = (
   result: CallResult<Readonly<Record<string, unknown>>>,
@@ -162,8 +162,8 @@ const buildAcceptHeader = (ref: ReadRef): string => {
 };
 
 /**
- * A name-only read also drops the annotations, because kubectl's last-applied-configuration can contain a Secret's
- * data.
+ * Reduces an object to its name if only the name was requested. Even the annotations are dropped, because kubectl's
+ * last-applied-configuration can contain a Secret's data.
  */
 const stripToNameIfRequested = (object: KubeObject, { nameOnly, apiVersion, kind }: ReadRef): KubeObject =>
   nameOnly === true ? { apiVersion, kind, metadata: { name: object.metadata.name } } : object;

@@ -206,7 +206,8 @@ const capturePluginOutput = (exec: ExecPlugin, env: NodeJS.ProcessEnv): Promise<
         );
     };
     plugin.on('close', onPluginExit);
-    // A child process of a killed plugin may keep its output open forever, so `close` might never fire.
+    // If the credential plugin was killed, its `exit` event is enough. A child process of the plugin may keep its
+    // output open forever, so `close` might never fire.
     plugin.on('exit', (code, signal) => {
       if (signal !== null) onPluginExit(code, signal);
     });
@@ -232,7 +233,10 @@ const formatInstallHint = (exec: ExecPlugin): string => {
 
 const getPluginFileName = ({ command }: ExecPlugin): string => command.split(/[\\/]/).at(-1) ?? '';
 
-/** Names the plugin by its file name only, because the rest of the command could contain any text. */
+/**
+ * Names a credential plugin in messages by its file name only. The rest of its command is not printed, because it could
+ * contain any text, including a secret.
+ */
 const describeCredentialPlugin = (exec: ExecPlugin): string => {
   const name = getPluginFileName(exec);
   return /^[\w.+ -]{1,64}$/.test(name) ? `the credential plugin ${name}` : 'the credential plugin';

@@ -4,8 +4,8 @@ import type { Ms } from '../../util/units.ts';
 import { createListRef, type KubeObject, type ObjectRef } from '../objects/objects.ts';
 
 /**
- * The poll interval if a watch is unavailable. This makes 15 requests a minute, which is the unused part of a held
- * step's budget of 60.
+ * The poll interval if a watch is unavailable, which makes 15 requests a minute. A rollout may send 60 API requests a
+ * minute during a step, and its other requests leave room for these 15.
  */
 const POLL_INTERVAL_MS: Ms = 4_000;
 /** After a watch fails, the object is polled for this long before a watch is tried again. */
@@ -16,13 +16,14 @@ const WATCH_RETRY_MS: Ms = 60_000;
  */
 const FIRST_EVENT_TIMEOUT_MS: Ms = 1_000;
 /**
- * A watch connection can die unnoticed. After this long without an event, which exceeds the interval between state
- * saves, the object is read to check for missed changes.
+ * A watch connection can die unnoticed. After this long without an event, the object is read to check for missed
+ * changes. A running rollout saves its state more often than this, so a healthy watch on the state ConfigMap is not
+ * idle for so long.
  */
 const WATCH_IDLE_TIMEOUT_MS: Ms = 12_000;
 /**
- * If a read shows a newer version than the watch, the event may still be in flight, so the watch gets this much extra
- * time.
+ * If reading the object shows a change that the watch has not delivered, the event may still be in flight. The watch
+ * gets this much extra time to deliver it.
  */
 const EVENT_GRACE_MS: Ms = 1_000;
 /** A watch that ends sooner than this counts as failed, and is not reopened immediately. */

@@ -35,7 +35,10 @@ const readBodySizeAndPrefix = async (response: IncomingMessage): Promise<{ bytes
   return { bytes, start: Buffer.concat(prefixChunks).toString('utf8') };
 };
 
-/** Bypasses `sender.send`, which would mistake the app's 401 for expired cluster credentials and resend the request. */
+/**
+ * Creates the function that sends a request to a pod through the API server's proxy. It bypasses `sender.send`, which
+ * would mistake the app's 401 for expired cluster credentials and resend the request.
+ */
 export const createPodRequester =
   (sender: ApiSender, options: ClusterOptions): Cluster['podRequest'] =>
   async (pod, { method, path: requestPath, headers, body }, signal) => {
@@ -58,8 +61,8 @@ export const createPodRequester =
     } catch (error) {
       // A connection reset counts as a failure of the pod. The API server buffers a response with Content-Length for
       // 200ms, and closes the connection without headers if the pod disconnects meanwhile (k8s.io/apimachinery v0.36.1,
-      // pkg/util/proxy/upgradeaware.go, `defaultFlushInterval`). An API server outage looks the same, but it affects
-      // both versions, and listing the pods then fails too.
+      // pkg/util/proxy/upgradeaware.go, `defaultFlushInterval`). An API server outage causes resets too, but it does
+      // not single out the canary: it affects stable as well, and listing the pods then also fails.
       if (isConnectionReset(error)) return { kind: 'ok', value: null };
       return { kind: 'unreachable', message: redact(`${loaded.server}: ${getErrorMessage(error)}`) };
     }

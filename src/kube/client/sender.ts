@@ -26,8 +26,8 @@ const INITIAL_BACKOFF_MS = 200;
  */
 const MAX_RETRY_AFTER_MS = 2_000;
 /**
- * The kubeconfig file may be replaced before its credentials expire. It is reloaded from this long before the expiry,
- * once every `RELOAD_INTERVAL_MS`.
+ * Another process may write new credentials to the kubeconfig file before the old ones expire. Starting this long
+ * before the expiry, the file is therefore reloaded once every `RELOAD_INTERVAL_MS`.
  */
 const RELOAD_EARLY_MS = 60_000;
 const RELOAD_INTERVAL_MS = 30_000;
@@ -106,8 +106,8 @@ export const createApiSender = (options: ClusterOptions): Result<ApiSender, Kube
 };
 
 /**
- * A session has an expiry time only with a static token or client certificate. An exec plugin or a token file keeps
- * supplying new credentials.
+ * Loads the kubeconfig, and prepares its credentials for API requests. The resulting session has an expiry time only
+ * with a static token or client certificate, because an exec plugin or a token file keeps supplying new credentials.
  */
 const createApiSession = (options: ClusterOptions, mayPrompt = false): Result<ApiSession, KubeconfigProblem> => {
   const result = loadKubeconfig(options);

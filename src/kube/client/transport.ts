@@ -8,13 +8,13 @@ import type { LoadedKubeconfig } from '../kubeconfig/load.ts';
 import { CredentialError } from './credentials.ts';
 
 /**
- * This limit exceeds any realistic API response. A page of 500 objects of 1 MiB each would be larger, but does not
- * occur in practice.
+ * The size limit for an API response, which no realistic response reaches. A list page of 500 objects of 1 MiB each
+ * would exceed it, but does not occur in practice.
  */
 const MAX_BODY_BYTES = 64 * 1024 * 1024;
 /**
- * This is below the idle timeouts of API servers and load balancers, so that no request is sent on a connection that is
- * about to close.
+ * An idle connection to the API server is closed after this long. API servers and load balancers have longer idle
+ * timeouts, so no request is sent on a connection that they are about to close.
  */
 const IDLE_CONNECTION_TIMEOUT_MS = 20_000;
 
@@ -137,8 +137,9 @@ const buildRequestOptions = async (
 
 /**
  * Enables keep-alive and updates the client certificate on the HTTP agent. @kubernetes/client-node creates one agent
- * per configuration, which closes each connection after a request and keeps its first certificate even if a plugin
- * renews it. Node pools connections separately for each certificate.
+ * per configuration. That agent closes each connection after a request, and keeps its first certificate even if a
+ * plugin renews it. Node pools connections separately for each certificate, so a renewed certificate gets new
+ * connections.
  */
 const configureHttpAgent = (agent: Agent, { cert, key }: RequestOptions): void => {
   Object.assign(agent, { keepAlive: true });

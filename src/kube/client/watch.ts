@@ -54,8 +54,8 @@ async function* readResponseLines(response: IncomingMessage): AsyncGenerator<str
 const WATCH_EVENT_TYPES: ReadonlySet<unknown> = new Set(['ADDED', 'MODIFIED', 'DELETED']);
 
 /**
- * Returns null for an ERROR event, such as an expired resourceVersion, or for a line that is not a watch event. No
- * useful events follow either.
+ * Parses one line of a watch stream. Returns null for an ERROR event, such as an expired resourceVersion, or for a line
+ * that is not a watch event. In both cases no useful events follow, so the caller ends the watch.
  */
 const parseWatchEvent = (line: string, ref: ListRef): WatchEvent | null => {
   const event = parseJson(line);

@@ -26,8 +26,8 @@ const MAX_LISTED_CONTEXTS = 20;
 const PRINTABLE_NAME = /^[\w.:/@+ -]{1,200}$/;
 
 /**
- * Truncation is common, because GNU `base64` wraps after 76 characters and `echo NAME=… >> $GITHUB_ENV` keeps only one
- * line.
+ * A kubeconfig without a context is often truncated. GNU `base64` wraps its output after 76 characters, and `echo
+ * NAME=… >> $GITHUB_ENV` keeps only the first line.
  */
 const NO_CONTEXT_MESSAGE =
   'The kubeconfig has no context, so it may be truncated. If it is base64-encoded, pass all lines, or encode it with `base64 -w0`';
@@ -127,7 +127,10 @@ const checkDuplicateEntryName = (
 const hasOnlyUnnamedEntries = ({ clusters, contexts }: KubeconfigDocument): boolean =>
   contexts.length === 0 && findEntryByName(clusters, '') !== undefined;
 
-/** A single context with a single cluster is unambiguous, although kubectl would require selecting it. */
+/**
+ * Returns the name of the kubeconfig's only context, provided that there is also only one cluster. Such a context is
+ * unambiguous, so it can be used without `current-context`, although kubectl would require selecting it.
+ */
 export const findSoleContextName = ({ clusters, contexts }: KubeconfigDocument): string | null => {
   const [firstContext, ...others] = contexts;
   if (firstContext === undefined || others.length > 0 || clusters.length !== 1) return null;

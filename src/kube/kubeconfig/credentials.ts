@@ -8,8 +8,8 @@ const NON_SECRET_KEYS = /^(?:token-key|expiry-key)$/;
 const FILE_PATH_KEYS = /^(?:tokenFile|token-file|client-key)$/;
 const LIKELY_FILE_PATH = /^(?:\/[^/]|[.~$]|[a-z]:[\\/]|.{0,19}$)/i;
 /**
- * Matches exec plugin variables whose values are not masked. Masking `true`, `default` or a project name would garble
- * every report, and the API server's 403 responses name the role or client.
+ * Matches the names of exec plugin variables whose values are not masked as secrets. Masking `true`, `default` or a
+ * project name would garble every report. Masking a role or a client ID would hide it in the API server's 403 messages.
  */
 const HARMLESS_VARIABLE =
   /PROFILE|REGION|ENDPOINTS|CLUSTER|PROJECT|ROLE|(?:CLIENT|TENANT|ACCOUNT|SUBSCRIPTION)_ID$|(?:^|_)(?:PATH|HOME|DEBUG)$/i;

@@ -37,7 +37,10 @@ export interface FoundKubeconfig {
 
 type KubeconfigResult = Result<FoundKubeconfig, KubeconfigProblem>;
 
-/** The default kubeconfig, which was not written for this particular release. */
+/**
+ * The default kubeconfig path. Unlike a kubeconfig that the workflow passes in, this file was not written for this
+ * release, so its only context is never selected automatically.
+ */
 export const HOME_KUBECONFIG = '~/.kube/config';
 const SERVICE_ACCOUNT_DIRECTORY = '/var/run/secrets/kubernetes.io/serviceaccount';
 const STORE_SECRET_ADVICE = 'Set the secret directly from the file: gh secret set KUBECONFIG < FILE';
@@ -48,9 +51,9 @@ const NOT_FOUND_MESSAGE =
  * Searches for the kubeconfig in the same order as kubectl (client-go v0.36.3, tools/clientcmd/loader.go,
  * `NewDefaultClientConfigLoadingRules`, and merged_client_builder.go, `ClientConfig`).
  *
- * The pod's own cluster comes last. Unlike kubectl, it is not a fallback for missing or empty `$KUBECONFIG` files, so a
- * step that failed to write its file cannot send a release to the wrong cluster. `KUBECONFIG=/dev/null` selects the
- * pod's cluster explicitly.
+ * The in-cluster configuration of the runner's pod comes last. kubectl also falls back to it if the files in
+ * `$KUBECONFIG` are missing or empty. This function does not, because a step that failed to write its kubeconfig would
+ * then send the release to the wrong cluster. `KUBECONFIG=/dev/null` selects the pod's cluster explicitly.
  */
 export const findKubeconfig = (sources: KubeconfigSources): KubeconfigResult => {
   const kubeconfigVariable = (sources.environment['KUBECONFIG'] ?? '').trim();

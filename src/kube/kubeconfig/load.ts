@@ -56,7 +56,8 @@ export const loadKubeconfig = (options: KubeconfigOptions): Result<LoadedKubecon
   const kubeconfigResult = findKubeconfig(options);
   if (!kubeconfigResult.ok) return kubeconfigResult;
   const { document, origin } = kubeconfigResult.value;
-  // The home kubeconfig was not provided for this release, so it must set its current context explicitly.
+  // Without `current-context`, a kubeconfig's only context is used. `~/.kube/config` is the exception, because it was
+  // not provided for this release and may point to an unrelated cluster.
   const soleContext =
     document.currentContext === null && origin !== HOME_KUBECONFIG ? findSoleContextName(document) : null;
   const contextResult = selectKubeconfigContext(document, options.context ?? soleContext);
@@ -150,8 +151,8 @@ const buildClientClusterEntry = (
   ...withoutPathsOverriddenByData(cluster, ['certificate-authority']),
   server,
   ...(proxy === null ? {} : { 'proxy-url': proxy }),
-  // @kubernetes/client-node rejects plain HTTP without this flag. `parseServerUrl` has already checked that HTTP is
-  // allowed.
+  // @kubernetes/client-node rejects plain HTTP without `insecure-skip-tls-verify`. `parseServerUrl` has already checked
+  // that HTTP is allowed.
   ...(server.startsWith('http:') ? { 'insecure-skip-tls-verify': true } : {}),
 });
 

@@ -1,6 +1,7 @@
 /**
- * The classification of the kubeconfig input. The secret masking and the loader must use the same classification, or
- * credentials that one of them mistakes for a path would be printed.
+ * Shows whether the `kubeconfig` input is a path, a kubeconfig's content, or unusable. The code that masks secrets and
+ * the code that loads the kubeconfig must agree on this. If either mistook content for a path, its credentials would be
+ * printed.
  */
 export type KubeconfigText =
   | { readonly kind: 'path'; readonly path: string }
@@ -9,11 +10,17 @@ export type KubeconfigText =
   /** The input is unusable. `why` describes the likely cause without quoting the input. */
   | { readonly kind: 'damaged'; readonly why: string };
 
-/** The limit for nested wrappers. It allows base64 in quotes in a JSON string, with a margin. */
+/**
+ * The most layers of quoting, escaping or base64 that are removed from the `kubeconfig` input. It is enough for base64
+ * in quotes in a JSON string, with a margin.
+ */
 const MAX_UNWRAP_DEPTH = 6;
 /** The longest path that Linux allows (PATH_MAX). */
 const MAX_PATH_LENGTH = 4_096;
-/** A shorter string of base64 characters is taken as a file name, such as `kubeconfig-production-eu-west-1`. */
+/**
+ * A `kubeconfig` input of base64 characters must be at least this long to count as encoded content. A shorter one is
+ * taken as a file name, such as `kubeconfig-production-eu-west-1`.
+ */
 const MIN_BASE64_CONTENT_LENGTH = 80;
 const BASE64 = /^[\w+/-]{16,}={0,2}$/;
 /**
@@ -125,7 +132,8 @@ const describeKubeconfigDamage = (text: string): string | null => {
 };
 
 /**
- * Trimming an indented kubeconfig removes only the first line's indentation, so the other lines are dedented to match.
+ * Repairs an indented kubeconfig whose surrounding whitespace was trimmed. Trimming removes only the first line's
+ * indentation, so the other lines are dedented to match.
  */
 const fixTrimmedIndentation = (text: string): string => {
   const [first = '', ...rest] = text.split('\n');

@@ -94,7 +94,7 @@ const readCaFileAsBase64 = (cluster: KubeconfigFields): string => {
   try {
     return path === '' ? '' : readFileSync(path).toString('base64');
   } catch {
-    // The first API request reports the unreadable CA file.
+    // An unreadable CA file is ignored here, because the first API request fails on it and reports the error.
     return '';
   }
 };

@@ -1,6 +1,9 @@
 // Computes an upper bound for how much YAML aliases can expand a text, without parsing it.
 
-/** This pattern also matches inside strings and comments, which can only raise the upper bound. */
+/**
+ * Matches a YAML anchor (`&name`) or alias (`*name`). It also matches inside strings and comments, which is safe
+ * because that can only overestimate how much the aliases expand the text.
+ */
 const ANCHOR_OR_ALIAS = /([&*])([\w-]+)/g;
 
 /**

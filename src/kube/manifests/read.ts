@@ -12,7 +12,10 @@ import { type AliasBudget, convertDocumentToJson, type DuplicateKey } from './va
 
 export const MAX_MANIFEST_MIB = 64;
 export const MAX_MANIFEST_BYTES = MAX_MANIFEST_MIB * 1024 * 1024;
-/** This is the largest request that the API server accepts. */
+/**
+ * YAML aliases may expand a document that is parsed on its own by at most this many bytes. That is the size of the
+ * largest request that the API server accepts.
+ */
 const MAX_ALIAS_BYTES_PER_DOCUMENT = 3 * 1024 * 1024;
 
 /** A position in the file. Lines and columns start at 1. */
@@ -46,8 +49,8 @@ export interface ReadOptions {
   /** The JSON that kubectl or Helm produced for documents that this parser rejects, keyed by the document's text. */
   readonly conversions?: Conversions | undefined;
   /**
-   * If true, integers beyond 2^53 are rounded instead of rejected. This is for manifests that Helm applies itself, with
-   * the exact value.
+   * If true, integers beyond 2^53 are rounded instead of rejected. Use it for manifests that Helm applies itself: the
+   * cluster then gets the exact value from Helm, not the rounded one.
    */
   readonly mayRound?: boolean;
 }
@@ -93,7 +96,8 @@ const readManifestDocument = (
 ): Result<ManifestDocument, ManifestParseError> => {
   const json = conversions?.get(source.text);
   const parsedText: DocumentText = json === undefined ? source : { ...source, text: json, format: 'json' };
-  // Offsets in the converted JSON do not match the file, so every position maps to the start of the document.
+  // If the document was parsed from kubectl's or Helm's JSON conversion, its offsets do not match the user's file.
+  // Every position then maps to the start of the document.
   const locateOffset = json === undefined ? createOffsetLocator(source) : () => ({ line: source.line, column: 1 });
   try {
     const parsed = parseDocumentToNodes(parsedText);

@@ -19,8 +19,8 @@ export class RefusalError extends Error {
 }
 
 /**
- * Nesting is limited because later code walks objects recursively. The deepest CRDs have fewer than half as many
- * levels.
+ * The deepest nesting allowed in a manifest. Later code walks objects recursively, and could overflow the stack without
+ * a limit. The deepest CRDs have fewer than half as many levels.
  */
 export const MAX_DEPTH = 100;
 export const TOO_DEEP_MESSAGE = `it has more than ${MAX_DEPTH} levels of nesting`;

@@ -27,7 +27,8 @@ const isEmptyYamlDocument = ({ contents }: Document.Parsed): boolean =>
 
 const parseSyntaxTree = ({ text, format }: Pick<DocumentText, 'text' | 'format'>): SyntaxTree => {
   try {
-    // Valid JSON is valid YAML 1.2, so its tokens need no rewriting.
+    // A JSON document is valid YAML 1.2, so it is parsed directly. Only YAML needs its tokens rewritten to match
+    // kubectl's parser.
     return format === 'json'
       ? { tokens: [...new Parser().parse(text)], blockScalars: new Map() }
       : parseYamlTokens(text);

@@ -27,12 +27,15 @@ interface ScanState {
 }
 
 /**
- * Values that are a single `-` inside brackets are limited, because each needs a new lexer with a copy of the remaining
- * text.
+ * The most values in a YAML document that may be a single `-` inside brackets, as in `[cat, -]`. Each is expensive,
+ * because it needs a new lexer with a copy of the remaining text.
  */
 const MAX_DASH_VALUES = 1_000;
 
-/** YAML 1.1 treats U+2028 and U+2029 as line breaks, and YAML 1.2 does not. Both keep them inside a quoted word. */
+/**
+ * Matches U+2028 and U+2029, which are rejected because YAML 1.1 treats them as line breaks and YAML 1.2 does not. They
+ * are allowed in the middle of a quoted word, where both versions keep them.
+ */
 const LINE_SEPARATOR = /[\u2028\u2029]/;
 const LINE_SEPARATOR_BESIDE_SPACE = /[ \t\n\\][\u2028\u2029]|[\u2028\u2029](?:[ \t\n]|---|\.\.\.)/;
 
@@ -60,8 +63,8 @@ const rejectUnicodeLineSeparator = (scan: ScanState, source: string, pattern: Re
 };
 
 /**
- * kubectl allows `|` on its own line, in the same column as its key. The parser therefore gets a placeholder on the
- * key's line.
+ * Reads a YAML block scalar, and gives the parser a placeholder for it on the line of its key. kubectl allows `|` on a
+ * line of its own in the key's column, which the `yaml` package would not accept.
  */
 const sendBlockScalarToParser = (scan: ScanState): void => {
   const { text, offset } = scan;
@@ -89,7 +92,10 @@ const sendDoubleQuotedToParser = (scan: ScanState, source: string): void => {
   queuePendingSpaces(scan, source.length - rewritten.length);
 };
 
-/** The `yaml` package drops the value of a `? key` whose `:` is in another column. */
+/**
+ * True if a `:` starts a line in a column where no enclosing YAML map has its keys. Such a colon is rejected, because
+ * the `yaml` package would drop the value of the `? key` before it.
+ */
 const isMisalignedColon = (scan: ScanState): boolean => {
   if (!scan.pendingWhitespace.includes('\n')) return false;
   const column = getCurrentColumn(scan);
@@ -129,9 +135,9 @@ const sendTokenToParser = (scan: ScanState, source: string, type: CST.TokenType 
 };
 
 /**
- * kubectl ignores indentation inside brackets and quotes. A new lexer that starts at the bracket or quote does the
- * same, because it knows no enclosing block. A quoted value that ends mid-line needs no new lexer, because it was lexed
- * completely and may be a key.
+ * True if a new YAML lexer must take over at this opening bracket or quote. kubectl ignores indentation inside brackets
+ * and quotes. A lexer that starts at the bracket or quote ignores it too, because it has not seen the enclosing block.
+ * A quoted value that ends mid-line needs no new lexer, because it was lexed completely and may be a key.
  */
 const shouldRestartLexer = (scan: ScanState, source: string, type: CST.TokenType | null): boolean => {
   if (scan.flowDepth > 0) return false;
@@ -147,7 +153,10 @@ const sendDocumentStart = (scan: ScanState): void => {
   if (scan.parser.stack.length === 0 || scan.parser.stack[0]?.type === 'doc-end') sendToParser(scan, CST.DOCUMENT);
 };
 
-/** Starts a lexer at the current offset. It is primed with one `[` for each bracket that is open there. */
+/**
+ * Starts a YAML lexer at the current offset. The lexer first gets one `[` for each bracket that is open there, so that
+ * it continues at the same nesting depth.
+ */
 function* lexFromCurrentOffset(
   scan: ScanState,
 ): Generator<{ readonly source: string; readonly type: CST.TokenType | null }> {

@@ -55,11 +55,14 @@ interface MapEntry {
 }
 
 /**
- * Each aliased node is charged at least this many bytes, because it uses memory however short its text is. With a 64
- * MiB budget, this allows about as many aliased nodes as kubectl does.
+ * Each node that a YAML alias copies counts as at least this many bytes of the alias expansion budget, because it uses
+ * memory however short its text is. With a 64 MiB budget, this allows about as many aliased nodes as kubectl does.
  */
 const MIN_BYTES_PER_NODE = 64;
-/** The API server stores these fields of a CRD's schema as floats, so it rounds them too. */
+/**
+ * In these fields of a CRD's schema, an integer above 2^53 is rounded instead of rejected. The API server stores them
+ * as floats, so it would round the value anyway.
+ */
 const FLOAT_FIELDS: readonly (string | null)[] = ['maximum', 'minimum', 'multipleOf'];
 
 const throwYamlNodeError = (kind: RefusalError['kind'], node: ParsedNode, message: string): never => {
@@ -142,7 +145,8 @@ const isYamlMergeKey = (conversion: ConversionState, key: ParsedNode): boolean =
 
 const setMapEntry = (entries: Map<string, MapEntry>, key: string, entry: MapEntry, keyNode: ParsedNode): void => {
   const previous = entries.get(key);
-  // kubectl keeps both `1` and `"1"` until it converts the keys to strings, and then picks one at random.
+  // Keys such as `1` and `"1"` with different values are rejected. kubectl keeps both until it converts the keys to
+  // strings, and then picks one of the values at random.
   if (
     previous !== undefined &&
     previous.keyType !== entry.keyType &&

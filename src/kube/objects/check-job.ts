@@ -27,8 +27,8 @@ export const CHECK_JOB_PERMISSION: Permission = {
 /** A Job's name becomes a label value on its pods, so it is limited to 63 characters. */
 const MAX_JOB_NAME_LENGTH = 63;
 /**
- * The Job's deadline is this much later than the check's timeout, so that the rollout times out first. At the deadline
- * Kubernetes deletes the Job's pods, whose status shows why they were stuck.
+ * The Job's `activeDeadlineSeconds` is this much longer than the check's timeout, so that the check times out first. At
+ * the deadline Kubernetes deletes the Job's pods, and the status that shows why they were stuck would be lost.
  */
 const DEADLINE_MARGIN_SECONDS = 60;
 /**
@@ -38,8 +38,9 @@ const DEADLINE_MARGIN_SECONDS = 60;
 const GENERATED_JOB_LABEL = /^(?:batch\.kubernetes\.io\/)?(?:controller-uid|job-name)$/;
 
 /**
- * The name of a check's Job is deterministic, so a run that takes over finds the same Job. The name does not start with
- * the Deployment's name, because metric queries select pods by that prefix.
+ * The name of a check's Job is deterministic, so a run that takes over the rollout finds the same Job. The name does
+ * not start with the Deployment's name, because metric queries select pods by that prefix and would count the Job's
+ * pods too.
  */
 export const buildCheckJobRef = (
   { namespace, deployment, rolloutId }: Target,

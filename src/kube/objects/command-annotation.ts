@@ -18,7 +18,10 @@ export const COMMAND_ID_ANNOTATION = `${COMMAND_ANNOTATION}-id`;
  * ignored.
  */
 const MAX_TEXT_LENGTH = 200;
-/** An acknowledgement has three parts: the command, its id and its sender. */
+/**
+ * The text that replaces a received command in its annotation has three parts: the command, its id and its sender. Each
+ * part gets `MAX_TEXT_LENGTH` characters.
+ */
 const MAX_ACKNOWLEDGEMENT_LENGTH = 3 * MAX_TEXT_LENGTH;
 
 /** Parses a command such as `abort` or `abort@ROLLOUT-ID`. Returns null for any other text. */
@@ -37,7 +40,8 @@ export const formatCommandAnnotation = ({ name, rolloutId }: Pick<RolloutCommand
  * octocat`.
  *
  * Replacing the text lets a user send the same command twice. `kubectl annotate --overwrite` sends only the difference
- * from the current value, so its patch would otherwise be empty (kubectl, pkg/cmd/annotate/annotate.go, RunAnnotate).
+ * from the current value, so repeating a command that is still in the annotation would change nothing (kubectl,
+ * pkg/cmd/annotate/annotate.go, RunAnnotate).
  */
 export const formatCommandAcknowledgement = (command: Omit<RolloutCommand, 'raw'>): string =>
   `${formatCommandAnnotation(command)} heard as ${command.id}${command.by === null ? '' : ` by ${command.by}`}`;

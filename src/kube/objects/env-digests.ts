@@ -9,8 +9,8 @@ const mapEnvAndHeaderValues = (template: UnknownRecord, mapValue: (value: string
   const spec = asRecord(template['spec']);
   const mapEnvVariable = (variable: UnknownRecord): UnknownRecord => {
     const value = asString(variable['value']);
-    // Reloader's restart variables are left unchanged, because they are recognised by their values, which are already
-    // hashes.
+    // The `STAKATER_` variables that Reloader adds to restart pods are left unchanged. Their values are already hashes,
+    // and are needed to recognise these variables later.
     return value === null || String(variable['name']).startsWith('STAKATER_')
       ? variable
       : { ...variable, value: mapValue(value) };
@@ -41,7 +41,10 @@ export const withEnvValuesHashed = (template: UnknownRecord): UnknownRecord =>
 
 export const hasHashedEnvValues = (value: unknown): boolean => JSON.stringify(value).includes(DIGEST_PREFIX);
 
-/** Restores the real value behind each digest, if one of the other pod templates contains that value. */
+/**
+ * Replaces the digests in a saved pod template's `env` and header values with the real values. A digest stays in place
+ * unless one of `otherTemplates` contains its value.
+ */
 export const withEnvValuesRestored = (
   template: UnknownRecord,
   otherTemplates: readonly UnknownRecord[],

@@ -5,16 +5,19 @@ import type { KubeObject } from './objects.ts';
  * The two fencing tokens that a rollout writes on the objects it changes. Their keys end in a hash of
  * namespace/deployment, so that two rollouts can share a route.
  *
- * On a Deployment the tokens are labels. The Deployment controller copies annotations to ReplicaSets, where they would
- * remain, and `kubectl rollout undo` would bring them back.
+ * On a Deployment the tokens are labels instead of annotations. The Deployment controller would copy annotations to
+ * ReplicaSets, from which `kubectl rollout undo` would later restore the stale tokens.
  */
 export interface FencingGuard {
   /**
-   * The token of the run that holds the lock. It changes with every takeover, and patches that advance the rollout test
-   * it.
+   * The fencing token of the run that holds the lock, which changes with every takeover. Patches that advance the
+   * rollout test it, so they fail if they come from a run that has lost the lock.
    */
   readonly holder: FencingToken;
-  /** The token that the rollback patch tests. Its value is the rollout's id, which never changes. */
+  /**
+   * The fencing token that the rollback patch tests. Its value is the rollout's id, which stays the same when another
+   * run takes over.
+   */
   readonly wayBack: FencingToken;
 }
 

@@ -38,5 +38,8 @@ export const getImageRepository = (image: string): string => normalizeImageName(
 export const isSameImage = (a: string | undefined, b: string | undefined): boolean =>
   a === b || (a !== undefined && b !== undefined && normalizeImageName(a) === normalizeImageName(b));
 
-/** The remaining name is not normalised, so that Docker Hub's short names stay short. */
+/**
+ * Removes the tag and digest from an image reference. The remaining name is not normalised, so that Docker Hub's short
+ * names such as `nginx` stay short.
+ */
 export const stripImageTagAndDigest = (image: string): string => image.replace(/@.*/, '').replace(/:[^:/]*$/, '');

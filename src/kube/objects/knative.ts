@@ -56,13 +56,20 @@ export const parseKnativeTrafficEntries = (list: unknown): readonly KnativeTraff
 export const readKnativeTraffic = (object: KubeObject): readonly KnativeTrafficEntry[] | null =>
   parseKnativeTrafficEntries(asRecord(object['spec'])['traffic']);
 
-/** Sets `latestRevision: false` explicitly, because the API server would add it to any entry that names a revision. */
+/**
+ * Returns a Knative traffic entry that sends `percent` of the traffic to the named revision. It sets `latestRevision:
+ * false` explicitly, to match the entry as it is stored: the API server adds that value to any entry that names a
+ * revision.
+ */
 export const pinEntryToRevision = ({ fields }: KnativeTrafficEntry, revisionName: string, percent: number): Json =>
   JSON.parse(JSON.stringify({ ...fields, latestRevision: false, revisionName, percent }));
 
 export const getKnativeTemplate = (object: KubeObject): UnknownRecord => asRecord(asRecord(object['spec'])['template']);
 
-/** Some API servers write `creationTimestamp: null` into a template. */
+/**
+ * Serialises a Knative Service's template for comparison. `creationTimestamp` is left out, because some API servers add
+ * it with the value null.
+ */
 const toComparableTemplate = (template: unknown): string => {
   const { creationTimestamp: _none, ...metadata } = asRecord(asRecord(template)['metadata']);
   return toCanonicalJson({ ...asRecord(template), metadata });
@@ -97,9 +104,10 @@ export interface TrafficEntryIndexes {
 type RevisionNames = Pick<Target, 'canaryDeployment' | 'succeeds'>;
 
 /**
- * Finds stable's and the canary's entries in `spec.traffic`. A revision can have several entries with different tags.
- * Stable's entry is the one with `tag`, which had the traffic when the rollout started. If that entry is not pinned to
- * a revision yet, or the pin was reverted, it is the entry that follows the latest revision.
+ * Finds stable's and the canary's entries in a Knative Service's `spec.traffic`. A revision can have several entries
+ * with different tags, so `tag` identifies the entry that had the traffic when the rollout started. If stable's entry
+ * is not pinned to a revision yet, or the pin was reverted, the entry that follows the latest revision counts as
+ * stable's.
  */
 export const findTrafficEntryIndexes = (
   entries: readonly KnativeTrafficEntry[],

@@ -53,16 +53,16 @@ export const isOwnedByThisRun = (object: KubeObject, guard: FencingGuard): boole
   readFencingToken(object, guard.holder) === guard.holder.value;
 
 /**
- * True if any run of this rollout created the object. After the point of no return, the object has only the lock
- * holder's fencing token.
+ * True if any run of this rollout created the object. Either fencing token is accepted, because the token for rollbacks
+ * is removed once automatic rollback is no longer available, and only the lock holder's token remains.
  */
 export const isCreatedByRollout = (object: KubeObject, guard: FencingGuard): boolean =>
   object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE &&
   (readFencingToken(object, guard.wayBack) === guard.wayBack.value || readFencingToken(object, guard.holder) !== null);
 
 /**
- * The preconditions come from the read that showed the fencing token, so the delete fails with a conflict if the object
- * has changed since.
+ * Builds a delete request with the object's UID and resourceVersion as preconditions. The delete therefore fails with a
+ * conflict if the object has changed since it was read and its fencing token was checked.
  */
 export const buildDeleteRequest = (
   ref: ObjectRef,

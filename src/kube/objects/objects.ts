@@ -122,8 +122,8 @@ export interface Permission {
    */
   readonly optional?: readonly string[];
   /**
-   * True if the `optional` verbs become required when the cluster has a certain object that could not be read. `why`
-   * states the condition.
+   * True if the `optional` verbs are required under a condition that could not be checked. `why` states the condition,
+   * such as "if a follower is a StatefulSet".
    */
   readonly isConditional?: true;
   /** The permission's purpose in a few words, for the documentation. */

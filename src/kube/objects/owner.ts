@@ -26,16 +26,20 @@ const GITOPS_CONTROLLERS: readonly (readonly [manager: RegExp, tool: ManagingToo
   [/^configsync$/, 'config-sync'],
 ];
 
-/** Names appear in reports and snippets, so anything that is not a valid Kubernetes name is dropped. */
+/**
+ * Returns the text if it is a valid Kubernetes name, and otherwise null. Names from a GitOps tool's labels and
+ * annotations are printed in reports and in snippets to paste, so arbitrary text must not get through.
+ */
 const asValidKubernetesName = (text: string | undefined): string | null =>
   text !== undefined && /^[a-z0-9]([-a-z0-9._]{0,251}[a-z0-9])?$/.test(text) ? text : null;
 
 /**
- * Finds the tool that manages an object, from its tracking labels and annotations or from the field managers of
- * `paths`. Returns null if no known tool manages it.
+ * Finds the GitOps tool or Helm release that manages an object, from its tracking labels and annotations or from the
+ * field managers of `paths`. Returns null if no known tool manages it.
  *
- * Tracking metadata counts even if another client wrote the fields last, because the tool compares the object with Git.
- * The object does not reveal Argo CD's self-heal setting or a sync interval.
+ * A tracking label or annotation counts even if another client wrote the fields last, because the tool still compares
+ * the object with Git. The result does not show whether or when the tool reverts a change, because the object reveals
+ * neither Argo CD's self-heal setting nor a sync interval.
  */
 export const findManagingTool = (object: KubeObject, paths: readonly FieldPath[]): ManagingTool | null => {
   const { labels = {}, annotations = {} } = object.metadata;

@@ -12,7 +12,10 @@ export const POD_SPEC_FIELDS = [
   'affinity',
   'terminationGracePeriodSeconds',
 ];
-/** `resources` and `securityContext` are left out because they are also valid on the pod. */
+/**
+ * The container fields that users often indent at the wrong level. `resources` and `securityContext` are left out
+ * because they are also valid on the pod.
+ */
 export const CONTAINER_FIELDS = [
   'image',
   'env',

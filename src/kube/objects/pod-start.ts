@@ -28,7 +28,10 @@ const MIN_CRASH_LOOP_RESTARTS = 4;
 
 const MAX_REASON_LENGTH = 300;
 
-/** Some registries return the same error for a missing image and for denied access. */
+/**
+ * Describes an image pull error that a retry cannot fix, or returns null for any other error. Some registries return
+ * the same error for a missing image and for denied access, and the description then names both causes.
+ */
 const describePermanentPullError = (message: string): string | null => {
   if (PULL_DENIED_ERROR.test(message))
     return IMAGE_NOT_FOUND_ERROR.test(message)

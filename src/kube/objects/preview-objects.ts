@@ -1,7 +1,10 @@
 import type { Target } from '../../model/plan.ts';
 import { createObjectRef, DEPLOYMENT, type ObjectRef, SERVICE } from './objects.ts';
 
-/** Lists the preview's Service and Deployment. The list is empty if the preview has no pod of its own. */
+/**
+ * Lists the Service and Deployment that are created for `preview`, the header routing for testers. The list is empty if
+ * the preview has no pod of its own.
+ */
 export const listPreviewObjectRefs = ({
   namespace,
   preview,

@@ -22,7 +22,10 @@ const getTemplateAnnotations = (template: UnknownRecord): UnknownRecord =>
 const getTemplateContainers = (template: UnknownRecord): readonly UnknownRecord[] =>
   asArray(asRecord(template['spec'])['containers']).map(asRecord);
 
-/** The API server omits an empty map or list, so an emptied one is omitted here too. */
+/**
+ * Sets a field, or removes it if the new map or list is empty. The API server also omits empty maps and lists, so the
+ * result can be compared with a live object.
+ */
 const setFieldOrOmitIfEmpty = (fields: UnknownRecord, key: string, value: object): UnknownRecord => {
   const { [key]: _old, ...rest } = fields;
   return Object.keys(value).length === 0 ? rest : { ...fields, [key]: value };

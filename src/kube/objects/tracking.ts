@@ -39,8 +39,8 @@ export const AUTONEG_KEY_PREFIXES = ['controller.autoneg.dev/', 'anthos.cft.dev/
 const OBJECT_SPECIFIC_KEY_PREFIXES = [
   'kubectl.kubernetes.io/last-applied-configuration',
   'deployment.kubernetes.io/',
-  // With these DNS annotations on a copy, stable's DNS name would get a second target that bypasses the route's
-  // weights.
+  // If the canary's copy of an object had these DNS annotations, stable's DNS name would get a second target that
+  // bypasses the route's weights.
   'external-dns.alpha.kubernetes.io/',
   'external-dns.kubernetes.io/',
   'dns.alpha.kubernetes.io/',
@@ -49,16 +49,16 @@ const OBJECT_SPECIFIC_KEY_PREFIXES = [
   // A GKE network endpoint group (NEG) belongs to one Service, and may have a fixed name.
   'cloud.google.com/neg',
   ...AUTONEG_KEY_PREFIXES,
-  // With this annotation on a copy, Emissary would load stable's Mappings twice.
+  // If the canary's copy of a Service had this annotation, Emissary would load stable's Mappings twice.
   'getambassador.io/config',
   // Tailscale would create a separate device for each copied Service.
   'tailscale.com/',
-  // OpenShift would overwrite the copy's image from an ImageStream, and expect a serving certificate for the copy's
-  // name.
+  // With these annotations on the canary's copy of an object, OpenShift would overwrite its image from an ImageStream,
+  // and expect a serving certificate for the copy's name.
   'image.openshift.io/triggers',
   'service.beta.openshift.io/',
   'service.alpha.openshift.io/',
-  // Keel would update the images of any copy that has its labels or annotations.
+  // If the canary's copy of a workload had Keel's labels or annotations, Keel would update its images.
   'keel.sh/',
   ANNOTATION_PREFIX,
 ] as const;
@@ -77,9 +77,10 @@ const omitMatchingKeys = (entries: Labels, shouldOmit: (key: string) => boolean)
 export const withoutTrackingMetadata = (entries: Labels): Labels => omitMatchingKeys(entries, isKeyExcludedFromCopies);
 
 /**
- * With label tracking, Argo CD prunes every object that has its `app.kubernetes.io/instance` label and is not in Git. A
- * copy therefore keeps that label only if the original uses Argo CD's annotation tracking, or belongs to Helm or Flux.
- * In a pod template the label is harmless, because pods have an owner.
+ * With label tracking, Argo CD prunes every object that has its `app.kubernetes.io/instance` label and is not in Git.
+ * The canary's copy of an object therefore keeps that label only if the original uses Argo CD's annotation tracking, or
+ * belongs to Helm or Flux. In a pod template the label is harmless, because Argo CD does not prune pods that have an
+ * owner.
  */
 const mayArgoTrackByInstanceLabel = (object: KubeObject): boolean => {
   const keys = [...Object.keys(object.metadata.annotations ?? {}), ...Object.keys(object.metadata.labels ?? {})];
@@ -105,8 +106,9 @@ export const buildLabelsForCopy = (object: KubeObject): Labels => ({
 });
 
 /**
- * Matches a controller's status annotation, such as `…/neg-status`. If it were copied, the controller would skip its
- * work for the copy, or undo the original's when the copy is deleted.
+ * Matches an annotation in which a controller records its status, such as `…/neg-status`. If the canary's copy of an
+ * object had it, the controller would treat the copy as already set up, or undo its work for the original when the copy
+ * is deleted.
  */
 const isStatusAnnotation = (key: string): boolean => /\/(?:[\w.-]*[-_.])?status$/.test(key);
 

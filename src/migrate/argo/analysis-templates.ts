@@ -100,7 +100,7 @@ const isSimpleRegex = (pattern: string): boolean => /^[\w .^$|-]*$/.test(pattern
 const matchesMetricNamePattern = (pattern: string, name: string): boolean =>
   isSimpleRegex(pattern) &&
   pattern.split('|').some((alternative) => {
-    // The pieces between the wildcards must occur in the name in order.
+    // The parts of the pattern between its `.*` wildcards must occur in the metric's name in the same order.
     let position = 0;
     for (const piece of alternative.split('.*')) {
       const pieceRegex = new RegExp(piece, 'g');

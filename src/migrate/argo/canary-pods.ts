@@ -64,11 +64,17 @@ const convertCanaryScaleSettings = (canary: SourceField): readonly ConversionRow
   return rows;
 };
 
-/** A shorter `abortScaleDownDelaySeconds` only gives proxies time to update, which `drain` already does. */
+/**
+ * The shortest `abortScaleDownDelaySeconds` that is converted to `on-failure: hold`. A shorter delay only gives proxies
+ * time to update, which the `drain` input already does.
+ */
 const MIN_HOLD_MS = 5 * ONE_MINUTE_MS;
 const MAX_HOLD_MS = 24 * 60 * ONE_MINUTE_MS;
 
-/** In Argo Rollouts, a delay of 0 keeps the canary pods forever. It is converted to the maximum hold. */
+/**
+ * Converts `abortScaleDownDelaySeconds` to the time for which a failed canary is kept. In Argo Rollouts, 0 keeps the
+ * canary pods forever, so it becomes the longest `hold`.
+ */
 const convertAbortScaleDownDelay = (delay: SourceField): readonly ConversionRow[] => {
   const delayMs = readFieldDuration(delay);
   if (delayMs === null) return [];

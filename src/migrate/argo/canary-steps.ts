@@ -155,7 +155,7 @@ export const convertArgoCanarySteps = (canary: SourceField, context: MigrationCo
     if (isKept) {
       steps.push(stage);
     } else if (stage.approval) {
-      // If a dropped weight required approval, the previous step requires it instead.
+      // If a weight that is left out of the converted steps required approval, the previous step requires it instead.
       const previousStep = steps.pop();
       if (previousStep !== undefined) steps.push({ ...previousStep, approval: true });
     }

@@ -43,7 +43,10 @@ export interface MetricCondition {
   readonly series?: 'all' | 'any';
 }
 
-/** The offset is negligible relative to the threshold, but still representable in 15 significant digits. */
+/**
+ * Returns the offset by which a threshold is shifted to express a strict comparison such as `< 0.5`. The offset is
+ * negligible relative to the threshold, but still representable in 15 significant digits.
+ */
 const computeThresholdEpsilon = (threshold: number): number =>
   threshold === 0 ? 1e-9 : Math.max(Math.min(1e-9, Math.abs(threshold) * 1e-6), Math.abs(threshold) * 1e-13);
 

@@ -228,8 +228,8 @@ const buildRowsForArgoMetric = (
 };
 
 /**
- * Converts all analyses of a Rollout. The analyses in `experiments` are not converted, but they also cause a fallback
- * preset to be added.
+ * Converts all analyses of an Argo Rollout. If no metric can be converted, `preset: auto` is added instead. The
+ * analyses in `experiments` are never converted, so a Rollout that has only those gets the preset too.
  */
 export const convertArgoAnalyses = (
   analyses: readonly SourceField[],

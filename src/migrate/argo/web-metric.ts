@@ -37,8 +37,9 @@ const hasNonEmptyValue = (field: SourceField): boolean =>
   readFieldText(field) !== '' || listChildFields(field).some(hasNonEmptyValue);
 
 /**
- * Returns null unless the value of every URL parameter is one of the Service names, because any other parameter may be
- * an API key.
+ * Converts the URL of an Argo Rollouts `web` metric to one that works for either version. For a URL that does not
+ * address one of the Rollout's Services, returns null if any parameter's value is not a Service name, because that
+ * value may be an API key.
  */
 const convertWebMetricUrl = (sourceUrl: string, { services, sharesOneService }: CanaryIdentifiers): string | null => {
   const [, service = '', port = '80', path = '/'] = SERVICE_URL_PATTERN.exec(sourceUrl) ?? [];

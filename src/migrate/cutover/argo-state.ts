@@ -175,8 +175,8 @@ export const collectArgoCutoverState = (rollout: SourceObject, context: Migratio
     canary,
     canarySubset: readFieldText(getDestinationRuleSettings(rollout), 'canarySubsetName'),
   });
-  // If no route to the canary Service was found, an unread route, for example in another namespace, may still refer to
-  // it.
+  // The canary Service counts as unused only if its route was found. Otherwise a route that `migrate` did not read, for
+  // example in another namespace, may still refer to the Service.
   const isRouteRead =
     selectNonEmptyRoutePatches(routePatches).length > 0 || routes.length < listRouteSources(context).length;
   const hasRouter = isFieldSet(getSubfield(getRolloutStrategy(rollout), 'trafficRouting'));

@@ -57,7 +57,8 @@ import {
 } from './script.ts';
 
 /**
- * The script reads the pod template from the Rollout when it runs. The template may hold secrets, so it is not printed.
+ * The cutover script reads the pod template from the Rollout when it runs. The template may hold secrets, so it is not
+ * written into the script.
  */
 const buildCreateDeploymentCommands = ({ rollout, deployment }: ArgoCutoverState): readonly string[] => {
   const spec = getSpecField(rollout);
@@ -129,7 +130,8 @@ const buildUnpinSubsetsCommands = (destinationRule: SourceObject): readonly stri
     );
   }
   if (operations.length === 0) return [];
-  // The script waits for the proxies, because a proxy with the old subset would not find any of the new pods.
+  // The cutover script waits for the proxies to update. A proxy whose subset still selects Argo's hash label would not
+  // find any of the new Deployment's pods.
   return [formatKubectlPatch(destinationRule, operations), DRAIN_COMMAND];
 };
 
@@ -150,7 +152,8 @@ const buildDetachRolloutCommands = ({
       }),
     );
   }
-  // A TrafficSplit is owned by the Rollout, and would be garbage-collected with it.
+  // Owner references are removed from routes that the Rollout owns, such as a TrafficSplit. Such a route would
+  // otherwise be garbage-collected when the Rollout is deleted.
   for (const { route } of routePatches) {
     if (!isSourceOwnedBy(route, rollout)) continue;
     commands.push(formatKubectlPatch(route, [buildRemoveOperation('/metadata/ownerReferences')]));

@@ -64,8 +64,8 @@ interface FlaggerCutoverState {
 
 const FLAGGER_FINALIZER = 'finalizer.flagger.app';
 /**
- * These providers select the primary's pods through their own resources instead of a Service, so no cutover script is
- * generated.
+ * No cutover script is generated for these Flagger providers, because they select the pods of Flagger's primary
+ * Deployment through their own resources instead of a Service.
  */
 const PROVIDERS_WITHOUT_CUTOVER = ['appmesh', 'gloo', 'kuma', 'knative'];
 
@@ -100,7 +100,11 @@ const toConfigObjectRef = ({ namespace }: SourceObject, key: string, suffix = ''
   namespace,
 });
 
-/** The data is compared by checksum, because the script prints each command with its expanded values. */
+/**
+ * Builds a command that fails if a ConfigMap or Secret differs from Flagger's `-primary` copy of it. Checksums are
+ * compared, because the cutover script prints each command with its expanded values and would otherwise print the
+ * Secret's data.
+ */
 const buildChecksumCompareCommand = (canary: SourceObject, key: string): string => {
   const formatChecksumCommand = (suffix: string): string =>
     `"$({ ${formatKubectlCommand('get', toConfigObjectRef(canary, key, suffix), "-o jsonpath='{.data}'")} || echo unread${suffix}; } | cksum)"`;
@@ -136,8 +140,9 @@ const buildServiceSelectorPatches = ({ target, primary, sources }: FlaggerCutove
   });
 
 /**
- * Flagger sets `trafficPolicy` only on the hosts that the route stops using, so it is copied to a DestinationRule for
- * the apex Service.
+ * Builds the commands that copy Istio's `trafficPolicy` to a new DestinationRule for the apex Service, which clients
+ * call. Flagger sets the policy only for Services that the route stops using after the cutover, so it would otherwise
+ * be lost.
  */
 const buildCopyTrafficPolicyCommands = ({ canary, sources }: FlaggerCutoverState): readonly string[] => {
   const apex = getApexServiceName(getSpecField(canary));

@@ -76,8 +76,9 @@ const buildBackendPatchOperations = (
 };
 
 /**
- * A rule whose only backend is the canary was written by the user, and removing that backend would leave it empty. An
- * OpenShift Route always has another backend outside `alternateBackends`.
+ * True if the backend is the only one in its route rule. If that backend is the canary, the user wrote the rule, and
+ * removing the backend would leave the rule empty. Always false in an OpenShift Route's `alternateBackends`, because
+ * the Route has another backend outside that list.
  */
 const isOnlyBackendOfRule = ({ source, path }: SourceField): boolean =>
   path.at(-2) !== 'alternateBackends' &&
@@ -87,8 +88,9 @@ export const listRouteSources = ({ sources, catalogue }: MigrationContext): read
   sources.filter(({ type }) => catalogue.routeKinds.some(({ kind, group }) => type === `${kind}.${group}`));
 
 /**
- * Patches one backend at a time, last first so that the indexes stay valid. A whole rule is never written, because its
- * headers may be secrets.
+ * Builds the route patches for the cutover script, one backend at a time. The last backend comes first, so that the
+ * other indexes stay valid. A patch never contains a whole route rule, because the rule's headers may be secrets and
+ * would appear in the script.
  */
 export const buildCutoverRoutePatches = (
   routes: readonly SourceObject[],

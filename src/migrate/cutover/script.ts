@@ -21,7 +21,10 @@ export interface CutoverStep {
 }
 
 export interface CutoverPlan {
-  /** The manual tasks before the script is run. `after` lists those that follow it. */
+  /**
+   * The tasks that the user must do by hand before running the cutover script. `after` lists the tasks to do
+   * afterwards.
+   */
   readonly before: readonly string[];
   /** The steps of the cutover script, in order. */
   readonly steps: readonly CutoverStep[];
@@ -40,7 +43,10 @@ export type SourceObjectRef = Pick<SourceObject, 'type' | 'name' | 'namespace'>;
 export const formatKubectlPrefix = ({ namespace }: SourceObjectRef): string =>
   `kubectl -n ${quoteForPosixShell(namespace ?? '')}`;
 
-/** The kind includes its API group, because a cluster may have several kinds named `Rollout` or `Canary`. */
+/**
+ * Formats a kubectl command for one object. The object's kind is written with its API group, because a cluster may have
+ * several kinds named `Rollout` or `Canary`.
+ */
 export const formatKubectlCommand = (verb: string, object: SourceObjectRef, ...rest: readonly string[]): string =>
   [formatKubectlPrefix(object), verb, quoteForPosixShell(`${object.type.toLowerCase()}/${object.name}`), ...rest].join(
     ' ',
@@ -60,8 +66,8 @@ export const formatKubectlPatch = (object: SourceObjectRef, body: object): strin
   );
 
 /**
- * Builds a merge patch in double quotes, so that the shell expands its variables. `json` must not contain text from the
- * cluster.
+ * Builds a `kubectl patch` command whose merge patch is in double quotes, so that the shell expands its variables.
+ * `json` must not contain text from the cluster, because the shell would expand that too and could run it as a command.
  */
 export const formatPatchWithShellVariables = (object: SourceObjectRef, json: string): string =>
   formatKubectlCommand('patch', object, '--type=merge', '-p', `"${json.replaceAll('"', String.raw`\"`)}"`);
@@ -101,8 +107,8 @@ export const findWorkloadAutoscalers = (
 const KEDA_PAUSED_ANNOTATION = 'autoscaling.keda.sh/paused-replicas';
 
 /**
- * Pins the autoscaler to `$replicas`. The new pods are idle until they get traffic, so the autoscaler would otherwise
- * remove them just before it arrives.
+ * Builds the command that pins an autoscaler to `$replicas` during the cutover. The new pods are idle until they get
+ * traffic, so the autoscaler would otherwise scale them down just before the traffic arrives.
  */
 export const buildPinAutoscalerCommand = (autoscaler: SourceObject): string => {
   if (isSourceOfKind(autoscaler, SCALED_OBJECT))
@@ -125,7 +131,8 @@ export const buildRestoreAutoscalerCommands = (
 
 /** Syncing must be suspended, because a GitOps tool would recreate the Canary or Rollout during the cutover. */
 export const buildSuspendSyncNotes = (sources: readonly SourceObject[]): readonly string[] => {
-  // The sources are visited in reverse, so that each tool's note names the first object that the tool manages.
+  // Each GitOps tool gets one message, which names the first object that the tool manages. The objects are visited in
+  // reverse, so that the first overwrites the others.
   const titlesByOwner = new Map<string, string>();
   for (const source of sources.toReversed()) {
     const owner = findManagingTool(source.content as KubeObject, []);

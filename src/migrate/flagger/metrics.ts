@@ -66,8 +66,8 @@ const PRESETS_BY_PROVIDER: Readonly<Record<string, string>> = {
 };
 
 /**
- * The latency histogram for each preset. Flagger computes its 99th percentile from these series
- * (pkg/metrics/observers), so they are known to exist.
+ * The latency histogram for each metrics preset. Flagger computes its 99th percentile from these series
+ * (pkg/metrics/observers), so they exist wherever Flagger's built-in latency metric works.
  */
 const HISTOGRAMS_BY_PRESET: Readonly<Record<string, string>> = {
   istio:

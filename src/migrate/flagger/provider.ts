@@ -107,7 +107,9 @@ export const getApexServiceName = (spec: SourceField): string =>
   readFieldText(spec, 'service', 'name') || readFieldText(spec, 'targetRef', 'name');
 
 /**
- * A TrafficSplit needs a backend other than the Service that it splits, so stable keeps the `-primary` Service there.
+ * Returns the name of stable's Service after the cutover from Flagger. That is normally the apex Service, which clients
+ * call. A TrafficSplit needs a backend other than the Service that it splits, so with a TrafficSplit stable keeps the
+ * `-primary` Service.
  */
 export const getServiceNameAfterCutover = (spec: SourceField, provider: string): string =>
   getOwnProperty(ROUTE_KINDS_BY_PROVIDER, provider) === 'trafficsplit'

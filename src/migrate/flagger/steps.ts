@@ -139,8 +139,8 @@ const convertMirrorSettings = (analysis: SourceField, provider: string): readonl
 };
 
 /**
- * Without a router, Flagger always runs blue-green. The converted release analyses metrics after the switch for as long
- * as Flagger did before it.
+ * Converts a Canary without a router, which Flagger always runs as blue-green. The converted release analyses metrics
+ * after the traffic switch, for as long as Flagger analysed them before the switch.
  */
 const convertBlueGreenSteps = (analysis: SourceField, webhookTypes: readonly string[]): readonly ConversionRow[] => {
   const durationMs =

@@ -11,8 +11,8 @@ import {
 const IN_CLUSTER_URL_PATTERN =
   /^(https?):\/\/([a-z0-9-]+)\.([a-z0-9-]+)(\.svc(?:\.[a-z0-9.-]*)?)?(?::(\d+))?(\/[\w./:-]*)?$/;
 /**
- * The last label distinguishes a Service host such as `prometheus.monitoring` from a public domain such as
- * `example.com`.
+ * Matches a top-level domain. A two-part host that ends in one, such as `example.com`, is treated as a public domain
+ * instead of a Service host such as `prometheus.monitoring`.
  */
 const TOP_LEVEL_DOMAIN_PATTERN = /^(?:com|net|org|io|local|internal|cloud|[a-z]{2})$/;
 

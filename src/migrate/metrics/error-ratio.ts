@@ -15,7 +15,10 @@ import {
 interface Counter {
   readonly metric: string;
   readonly matchers: readonly SourceLabelMatcher[];
-  /** The functions and the range around the selector. Two counters form a ratio only if these are identical. */
+  /**
+   * The PromQL functions and range that wrap the counter's selector, as in `sum(rate(…[1m]))`. Two counters form a
+   * ratio only if this text is identical.
+   */
   readonly wrapperText: string;
 }
 
@@ -127,7 +130,7 @@ export const convertRatioToErrorCounters = (query: string, { min, max }: Thresho
     failures: formatSeriesSelector(all.metric, failures),
     ceiling: formatPercentSetting(100 * ceiling),
   });
-  // The direction of the threshold shows whether the numerator counts failures or successes.
+  // An upper limit on the ratio means that its numerator counts failures. A lower limit means that it counts successes.
   if (minRatio <= 0 && maxRatio > 0 && maxRatio < 1) return buildCounterConfig(part.matchers, maxRatio);
   if (!(maxRatio >= 1 && minRatio > 0 && minRatio < 1) || otherMatchers.length > 0) return null;
   return buildCounterConfig(

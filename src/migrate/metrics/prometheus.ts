@@ -26,15 +26,18 @@ import {
   rewriteQueryForEitherVersion,
 } from './version-selectors.ts';
 
-/** A minimum this small comes from `> 0`. It only requires some traffic, which holds at any weight. */
+/**
+ * A minimum this small is the converted form of the condition `> 0`. On a request total, it only requires some traffic,
+ * so the canary can meet it at any weight.
+ */
 const NEAR_ZERO_THRESHOLD = 1e-9;
 
 const MINIMUM_ON_TOTAL_REASON =
   'it has a minimum on a total, which the canary cannot reach at its first weight. Use a ratio, or add the `query` with a `min` that suits the first weight';
 
 /**
- * A `query` must return one number, so several series are reduced with `min` or `max`. Each of the two thresholds
- * becomes a separate metric.
+ * Wraps a query that returns several series in `min()` or `max()`, because a `query` metric must return one number. A
+ * lower and an upper threshold need different functions, so each becomes a separate metric.
  */
 const aggregateToSingleSeries = (query: string, { limits, series }: ThresholdMetric): readonly ConfigValues[] => {
   const { min, max } = limits;
@@ -69,8 +72,9 @@ const stripParentheses = (node: QuerySyntaxNode | null): QuerySyntaxNode | null 
   node?.name === 'ParenExpr' ? stripParentheses(node.firstChild) : node;
 
 /**
- * Converts a threshold on `CANARY / STABLE` to `max-decrease` and `max-increase`. Returns null for any other query. A
- * ratio of totals depends on the weight, so it is left to the user.
+ * Converts a threshold on a query that divides the canary's value by stable's to `max-decrease` and `max-increase`.
+ * Returns null for any other query. A ratio of two totals is not converted either, because it changes with the canary
+ * weight.
  */
 const convertCanaryToStableRatio = (
   metric: ThresholdMetric,

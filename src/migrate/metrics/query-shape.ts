@@ -55,7 +55,8 @@ const isSingleSeriesExpression = (
 /** True if the query returns at most one series, however many pods there are. */
 export const isSingleSeriesQuery = (query: string): boolean => {
   const root = parseRootExpression(query);
-  // A range vector is left unchanged here, because metric validation reports it as an error.
+  // A range vector counts as a single series, so that the query is not wrapped in an aggregation. Metric validation
+  // later reports it as an error.
   return root === null || isRangeVectorNode(root) || isSingleSeriesExpression(root, query);
 };
 

@@ -23,7 +23,7 @@ export interface ThresholdMetric {
   /** The query, with the controller's template variables substituted. */
   readonly query: string;
   readonly limits: ThresholdRange;
-  /** The interval and the failure limit, which apply if the metric remains a `query` metric. */
+  /** The metric's interval and failure limit. They are used only if it is converted to a `query` metric. */
   readonly timingConfig: ConfigValues;
   readonly isDryRun: boolean;
   /** The range of the original query, such as `1m`, which the `{{window}}` placeholder has replaced. */

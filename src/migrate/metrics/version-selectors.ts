@@ -70,8 +70,9 @@ const PROXY_METRIC_PATTERN = /^(?:nginx_ingress|traefik|envoy|haproxy|kong|apisi
 const POD_SUFFIX_PATTERN = String.raw`-\[[^\]]+\]\+(?:\(-\[[^\]]+\]\+\)|-\[[^\]]+\]\+)`;
 
 /**
- * Replaces the last whole-word occurrence of the name, because a namespace of the same name may precede it. In a
- * hostname, the first occurrence is replaced. Returns null if the name does not occur.
+ * Replaces a workload's or Service's name in a PromQL label value, and returns null if the name does not occur. The
+ * last whole-word occurrence is replaced, because a namespace of the same name may precede it. In a hostname the
+ * Service comes first, so the first occurrence is replaced.
  */
 const replaceNameInLabelValue = (value: string, name: string, replacement: string, suffix = ''): string | null => {
   if (!/^[a-z0-9.-]+$/.test(name)) return null;
@@ -84,8 +85,8 @@ const replaceNameInLabelValue = (value: string, name: string, replacement: strin
 };
 
 /**
- * The name must start the label value, because `old-checkout` is a different workload. Only an anchor, a wildcard or
- * the namespace that a proxy adds may precede it.
+ * True if a PromQL label value starts with the name. For the name `checkout`, `old-checkout` does not count, because it
+ * is a different workload. Only an anchor, a wildcard or the namespace that a proxy adds may precede the name.
  */
 const startsWithWholeName = (value: string, name: string): boolean =>
   /^(?:\^|\.\*|\{\{namespace\}\}-)?@/.test(replaceNameInLabelValue(value, name, '@') ?? '');
@@ -95,7 +96,10 @@ const buildPodLabelMatcher = (metric: string): string | null => {
   return metric.startsWith('istio_') ? 'destination_workload="{{deployment}}"' : 'pod=~"{{pods}}"';
 };
 
-/** A pattern such as `checkout.*` would also match `checkout-canary`. */
+/**
+ * True if a wildcard follows the name's placeholder in a label value. For stable, such a pattern becomes `checkout.*`,
+ * which would also match `checkout-canary`.
+ */
 const hasWildcardAfterPlaceholder = (value: string): boolean => /\}\}-?\.[*+]/.test(value);
 
 const rewriteServiceMatcher = (
@@ -107,7 +111,8 @@ const rewriteServiceMatcher = (
     .filter((name) => PROXY_METRIC_PATTERN.test(metric) || startsWithWholeName(matcher.value, name))
     .toSorted((a, b) => b.length - a.length)
     .flatMap((name) => replaceNameInLabelValue(matcher.value, name, '{{service}}') ?? []);
-  // ingress-nginx counts the canary's requests under stable's Service, so that label cannot select a version.
+  // ingress-nginx counts the canary's requests under stable's Service, so a matcher on the Service's name cannot
+  // distinguish the two versions.
   if (value === undefined || metric.startsWith('nginx_ingress')) return null;
   const isRouterLabel =
     PROXY_METRIC_PATTERN.test(metric) || /^(?:destination|dst|backend|authority)/.test(matcher.label);
@@ -150,8 +155,9 @@ const selectsOnlyCanary = ({ label, operator, value }: SourceLabelMatcher, names
   if (replaceNameInLabelValue(value, names.canaryService ?? '', '') !== null) return true;
   if (names.sharesLabelsWithStable === true || replaceNameInLabelValue(value, names.deployment, '') === null)
     return false;
-  // Flagger's primary is named `NAME-primary`, which only a trailing wildcard matches. The Service `NAME` does not
-  // belong to the canary.
+  // Under Flagger, a pod, workload or app label with the value `NAME` selects only the canary, because stable is called
+  // `NAME-primary`. That does not hold if the value ends in a wildcard, or for the Service called `NAME`, which does
+  // not belong to the canary.
   const isExactWorkloadLabel =
     [POD_LABEL_PATTERN, WORKLOAD_LABEL_PATTERN, APP_LABEL_PATTERN].some((pattern) => pattern.test(label)) &&
     !/\.[*+]\$?$/.test(value);
@@ -190,8 +196,8 @@ interface RewrittenMatcher extends SourceLabelMatcher {
 }
 
 /**
- * Detects a query that compares the canary with stable. With one placeholder for both, it would compare a version with
- * itself and never fail.
+ * Detects a query that compares the canary with stable. Such a query cannot be rewritten with placeholders: both sides
+ * would select the same version, so the metric would never fail.
  */
 const selectsStableSeries = (
   matchers: readonly RewrittenMatcher[],

@@ -30,7 +30,8 @@ const toManualStepRow = (row: ConversionRow, text: string): ConversionRow => ({
 });
 
 /**
- * The controller may have a value for each metric or step where this action has only one. The first value then wins.
+ * Flagger or Argo Rollouts may set a value for each metric or step, where this action has one setting for the whole
+ * release. The first value is kept, and each later field with a different value is reported as a manual step.
  */
 const withoutConflictingSettings = (rows: readonly ConversionRow[]): readonly ConversionRow[] => {
   const firstValues = new Map<string, Json>();
@@ -50,8 +51,8 @@ const withoutConflictingSettings = (rows: readonly ConversionRow[]): readonly Co
 };
 
 /**
- * A controller may split traffic on several kinds of router at once, but this action uses only one. The first router is
- * kept.
+ * Flagger or Argo Rollouts may split traffic on several kinds of router at once, but this action uses only one. The
+ * first router is kept.
  */
 const withSingleRouter = (rows: readonly ConversionRow[], { routeKinds }: AdapterCatalog): readonly ConversionRow[] => {
   const findRowRouter = ({ config = {} }: ConversionRow): string | undefined =>
@@ -99,8 +100,8 @@ export const mergeRowsIntoConfig = (rows: readonly ConversionRow[]): MergedSetti
   const inputs = mergeSettings(rows.map((row) => row.inputs ?? {})) as StepInputValues;
   const fullConfig = 'store' in inputs ? config : withoutMetricLanguage(config);
   const { prometheus, ...rest } = fullConfig;
-  // If Prometheus needs credentials, its URL moves to the workflow, because a config file must not decide where
-  // credentials are sent.
+  // If Prometheus needs credentials, its URL goes into the workflow instead of the config file. Otherwise anyone who
+  // can edit the config file could send the credentials to another server.
   const sendsCredentials =
     typeof prometheus === 'string' && Object.keys(inputs).some((key) => key.startsWith('prometheus-'));
   if (!sendsCredentials) return { config: fullConfig, inputs };

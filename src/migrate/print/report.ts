@@ -119,7 +119,10 @@ export const formatMigrationHeadline = ({ migrations }: MigrationResult): string
   return `${countPrefix}${formatCountWithNoun(migrations.length, 'release')} converted, with ${formatCountWithNoun(manualStepCount, 'manual step')}. Nothing was changed`;
 };
 
-/** Credential fields are never quoted in the report. This masks credentials that appear in other fields. */
+/**
+ * Masks credentials in a block of the migration report. The report never quotes credential fields, but a credential may
+ * also appear in another field.
+ */
 const redactCredentials = (block: string): string => createSecretFragmentRedactor(findCredentialsInText(block))(block);
 
 const renderMigrationReportBlocks = (result: MigrationResult, isForLog: boolean): readonly string[] => {

@@ -111,8 +111,8 @@ const readRelatedObjects = async (
     }
     cutoverListings.push(...(await list(cutoverKinds, namespace)));
   }
-  // The Flagger controller's flags are the defaults for every Canary. If RBAC hides its Deployment, the report lists
-  // the missing values as manual steps.
+  // The Flagger controller's Deployment is read because its flags set the defaults for every Canary. If RBAC forbids
+  // reading it, the migration report asks the user to supply those values.
   const controller = canaries.length > 0 ? await list([DEPLOYMENT], '', 'app.kubernetes.io/name=flagger') : [];
   const failedByNamespace = Map.groupBy(
     cutoverListings.filter(({ problem }) => problem !== null),

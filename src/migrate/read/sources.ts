@@ -75,11 +75,14 @@ const CONVERTIBLE_SOURCE_PATTERN =
 /** Deployments and HelmReleases are read too, because they provide the image and the Flagger controller's settings. */
 const SUPPORTING_KIND_PATTERN = /\bkind["']?\s*:\s*["']?(?:Deployment|HelmRelease)\b/;
 /**
- * CustomResourceDefinitions are skipped. The controllers' CRDs are long, and would match because they mention their
- * kinds.
+ * Matches a CustomResourceDefinition, so that `migrate` can skip it. The CRDs of Flagger and Argo Rollouts are long,
+ * and mention the kinds that `migrate` searches for, so they would otherwise be parsed needlessly.
  */
 const CRD_PATTERN = /^kind: *CustomResourceDefinition/m;
-/** Matches only Helm's own expressions, because queries and annotations also contain double braces. */
+/**
+ * Detects an unrendered Helm template by expressions such as `.Values` or `include`. Double braces alone are not
+ * enough, because metric queries and annotations also contain them.
+ */
 const HELM_TEMPLATE_PATTERN = /\{\{[^{}\n]*\.(?:Values|Release|Chart)\b|\{\{-? *include /;
 const WORKFLOW_KEY_PATTERN = /^["']?(?:jobs|runs)["']?\s*:/m;
 const RENDER_TEMPLATE_ADVICE =
@@ -188,8 +191,9 @@ const countSharedPathSegments = ({ file: firstFile }: SourceObject, { file: seco
 };
 
 /**
- * Finds the object that `referrer` refers to by kind and name. Files often omit the namespace and repeat a name for
- * each environment, so an explicit namespace match wins, then the nearest folder.
+ * Finds the object that `referrer` refers to by kind and name. Several may match, because files often omit the
+ * namespace and repeat a name for each environment. An object that states the right namespace is preferred, and then
+ * the one whose folder is nearest to the referrer's.
  */
 export const findReferencedSource = (
   sources: readonly SourceObject[],
