@@ -95,7 +95,8 @@ const verifyApisixRouteStatus = (route: {
 }): Verification | null => {
   const condition = findAcceptedCondition(route);
   const name = formatObjectRef(route.ref);
-  // The APISIX controller's status updates can be disabled. The weight is then only known to be written.
+  // An ApisixRoute may have no status, because the APISIX controller's status updates can be disabled. The rollout then
+  // knows that it wrote the weight, but not that APISIX applied it.
   if (condition === null) return { kind: 'reached', rung: 'V0' };
   if ((asCount(condition['observedGeneration']) ?? 0) < (route.object.metadata.generation ?? 0))
     return { kind: 'pending', waitingFor: `the APISIX controller to accept ${name}` };
@@ -153,8 +154,8 @@ const mayMatchSameRequests = ({ match }: ApisixHttpRule, { match: otherMatch }: 
 };
 
 /**
- * Finds a rule for another backend that the preview rule could outrank. Requests that match both rules would go to the
- * preview. Returns -1 if there is none.
+ * Finds an ApisixRoute rule for another backend that would lose requests to the preview rule, whose priority is raised.
+ * Returns its index, or -1 if there is none.
  */
 const findConflictingRuleIndex = (rules: readonly ApisixHttpRule[], service: string): number => {
   const stableRules = rules.filter((rule) => hasBackendForService(rule, service));
@@ -169,9 +170,10 @@ const findConflictingRuleIndex = (rules: readonly ApisixHttpRule[], service: str
 };
 
 /**
- * The preview rule gets a higher priority than its source. APISIX tries the longest path first, and then the highest
- * priority: https://apisix.apache.org/docs/ingress-controller/reference/api-reference/#apisixroutehttp and
- * lua-resty-radixtree 2.9.2 (lib/resty/radixtree.lua, sort_route), which github.com/apache/apisix at f519a0f uses.
+ * Builds previews for APISIX. Each preview rule gets a higher priority than the rule that it copies, because APISIX
+ * tries the longest path first, and then the highest priority:
+ * https://apisix.apache.org/docs/ingress-controller/reference/api-reference/#apisixroutehttp and lua-resty-radixtree
+ * 2.9.2 (lib/resty/radixtree.lua, sort_route), which github.com/apache/apisix at f519a0f uses.
  */
 const previewRoute: PreviewRouteAdapter = {
   handlesKind: ({ kind }) => kind === 'ApisixRoute',
@@ -327,10 +329,10 @@ const hasTrafficSplitPlugin = (rule: ApisixHttpRule | undefined): boolean =>
   (rule?.plugins ?? []).some(({ name, enable }) => name === 'traffic-split' && enable === true);
 
 /**
- * The controller implements weights with the `traffic-split` plugin on an APISIX service, and a route's own plugin of
- * that name overrides it: https://github.com/apache/apisix-ingress-controller at d510f66
- * (internal/adc/translator/apisixroute.go) and https://github.com/apache/apisix at f519a0f (apisix/plugin.lua,
- * merge_service_route).
+ * Reports an ApisixRoute rule with its own `traffic-split` plugin, which would override the canary weight. The APISIX
+ * controller implements weights with the same plugin on an APISIX service, and the route's plugin wins:
+ * https://github.com/apache/apisix-ingress-controller at d510f66 (internal/adc/translator/apisixroute.go) and
+ * https://github.com/apache/apisix at f519a0f (apisix/plugin.lua, merge_service_route).
  */
 const checkTrafficSplitPlugin = (route: WeightedRoute): readonly Finding[] =>
   route.rules
@@ -346,10 +348,10 @@ const checkTrafficSplitPlugin = (route: WeightedRoute): readonly Finding[] =>
     );
 
 /**
- * Through the Admin API, the APISIX service references the canary's upstream before that upstream is created. Until
- * then, APISIX returns 500 for all of the service's requests: https://github.com/api7/adc at 1c37ce4
- * (libs/differ/src/differv3.ts, order) and https://github.com/apache/apisix at f519a0f
- * (apisix/plugins/traffic-split.lua, access).
+ * Reports that adding the canary can briefly fail requests. When APISIX is configured through its Admin API, the APISIX
+ * service references the canary's upstream before that upstream is created. Until it exists, APISIX returns 500 for all
+ * of the service's requests: https://github.com/api7/adc at 1c37ce4 (libs/differ/src/differv3.ts, order) and
+ * https://github.com/apache/apisix at f519a0f (apisix/plugins/traffic-split.lua, access).
  */
 const buildTransientErrorsFinding = (route: WeightedRoute): Finding =>
   createRouteFinding(

@@ -55,7 +55,8 @@ const getServiceSplitterSpec = (object: KubeObject): ServiceSplitterSpec => asRe
 const getServiceRouterSpec = (object: KubeObject): ServiceRouterSpec => asRecord(object['spec']);
 
 /**
- * Returns the Consul service that a split routes to. It defaults to the name of the object itself (ToConsul, Validate).
+ * Returns the Consul service that a split routes to. It defaults to the name of the ServiceSplitter or ServiceRouter
+ * itself (see `ToConsul` and `Validate` in consul-k8s).
  */
 const getSplitServiceName = (split: ConsulDestination, { metadata }: KubeObject): string =>
   split.service || metadata.name;
@@ -108,9 +109,10 @@ const parseServiceSplitterRules: RouteAdapter['parseRules'] = (object, serviceNa
 const PERMANENT_ERROR_REASONS = ['ExternallyManagedConfigError', 'MigrationFailedError'];
 
 /**
- * The `Synced` condition has no generation, so it can reject a weight but not confirm it. A rejection by Consul has the
- * same reason as a failure to reach Consul, and both are retried at least every five seconds
- * (configentry_controller.go, setupWithManager).
+ * Reads a ServiceSplitter's `Synced` condition, which has no generation and so can reject a weight but not confirm it.
+ * Only permanent errors count as a rejection. When Consul itself refuses the config, the reason is the same as for a
+ * failure to reach Consul, and both are retried at least every five seconds (configentry_controller.go,
+ * setupWithManager).
  */
 const verifyServiceSplitterStatus: NonNullable<RouteAdapter['readStatus']> = ({ ref, object }): Verification | null => {
   const syncedCondition = findStatusCondition(object['status'], 'Synced') ?? {};
@@ -138,8 +140,8 @@ const checkSplitterSynced = (route: WeightedRoute): readonly Finding[] => {
 const MIGRATE_ENTRY_ANNOTATION = `${GROUP}/migrate-entry`;
 
 /**
- * With the `migrate-entry` annotation, Consul accepts only the config that it already has (configentry_controller.go,
- * ReconcileEntry).
+ * Reports a ServiceSplitter with the `migrate-entry` annotation. Consul then accepts only the config that it already
+ * has, so it would ignore new weights (configentry_controller.go, ReconcileEntry).
  */
 const checkMigrateEntryAnnotation = (route: WeightedRoute): readonly Finding[] => {
   if (route.object.metadata.annotations?.[MIGRATE_ENTRY_ANNOTATION] !== 'true') return [];
@@ -174,8 +176,8 @@ const checkStableSplitScope = (route: WeightedRoute, serviceNames: ServiceNames)
         ),
       );
     } else if (split.serviceSubset) {
-      // The subset is defined by stable's ServiceResolver, and the canary is a separate Consul service
-      // (agent/consul/discoverychain/compile.go).
+      // A Consul subset is defined by stable's ServiceResolver. The canary is a separate Consul service, so a copy of
+      // this split would name a subset that the canary does not have (agent/consul/discoverychain/compile.go).
       findings.push(
         createRouteFinding(
           'consul-split-scope',
@@ -232,8 +234,8 @@ const serviceSplitter: RouteAdapter = {
 };
 
 /**
- * A ServiceRouter's route passes through its destination's splitter, unless it targets a subset
- * (agent/consul/discoverychain/compile.go).
+ * Detects ServiceRouter routes that bypass the canary weights. A route passes through its destination's
+ * ServiceSplitter, unless it targets a subset (agent/consul/discoverychain/compile.go).
  */
 const serviceRouter: UnsplittableKindAdapter = {
   kind: {
@@ -257,7 +259,8 @@ export const consulRouter: TrafficRouter = createWeightedRouter({
   title: 'Consul: ServiceSplitter',
   adapters: [serviceSplitter],
   unsplit: [serviceRouter],
-  // Consul's `Synced` condition has no generation, and there is no status for the proxies.
+  // A weight can only be confirmed as written (V0). Consul's `Synced` condition has no generation, and there is no
+  // status for the proxies.
   rung: 'V0',
   // Changes are pushed to the controller, the Consul servers and the proxies. No propagation time is published.
   settleMs: 10_000,

@@ -94,8 +94,9 @@ const listHeaderConditions = ({ conditions = [] }: HttpProxyRoute): readonly Hea
   conditions.flatMap(({ header }) => header ?? []);
 
 /**
- * A cookie is matched with `contains` as well as `regex`, because Contour only supports `regex` since 1.26
- * (changelogs/CHANGELOG-v1.26.0.md). An older version would ignore it, and send all users to the preview.
+ * Builds the Contour conditions that match a preview's header or cookie. A cookie needs `contains` as well as `regex`,
+ * because Contour supports `regex` only since 1.26 (changelogs/CHANGELOG-v1.26.0.md). An older version would ignore a
+ * lone `regex` condition, and send all users to the preview.
  */
 const buildCohortConditions = (cohort: Cohort): readonly MatchCondition[] => {
   const { kind, name, value } = cohort;
@@ -165,7 +166,10 @@ const computeRoutePrecedence = (route: HttpProxyRoute): RoutePrecedence => {
   };
 };
 
-/** Returns true if a route to another backend takes precedence over this route, but not over its preview copy. */
+/**
+ * Returns true if the preview's copy of `route` would take requests away from `otherRoute`. That happens if
+ * `otherRoute` outranks `route`, but not the copy, which has more header conditions.
+ */
 const wouldPreviewOverrideRoute = (
   otherRoute: HttpProxyRoute,
   route: HttpProxyRoute,
@@ -182,7 +186,10 @@ const wouldPreviewOverrideRoute = (
   );
 };
 
-/** Reads a preview route, which has backends for both the preview Service and stable. Their weights pick one. */
+/**
+ * Reads a preview route of an HTTPProxy. The route lists both the preview Service and stable as backends, and routes to
+ * whichever has a weight above 0.
+ */
 const readPreviewRoute = (
   route: HttpProxyRoute,
   index: number,
@@ -212,8 +219,8 @@ const readPreviewRoute = (
  * (internal/sorter/sorter.go, compareRoutesByMethodHeaderQueryParams).
  */
 const previewRules: PreviewRulesAdapter = {
-  // Envoy may receive a route before the cluster that it references, and returns 503 in the meantime
-  // (test/e2e/stack/README.md).
+  // Preview routes are added early and route to stable at first. Envoy may receive a route before the cluster that it
+  // references, and returns 503 in the meantime (test/e2e/stack/README.md).
   isCreatedDisabled: true,
   open: (object, service, targetService, cohort) => {
     const routes = listHttpProxyRoutes(object);
@@ -342,7 +349,7 @@ const verifyHttpProxyStatus: NonNullable<RouteAdapter['readStatus']> = (route): 
   )
     return { kind: 'pending', waitingFor: `Contour to accept ${name}` };
   if (validCondition.status === 'True') return null;
-  // Contour serves the rest of the route without the missing Service.
+  // A missing Service counts as pending instead of a rejection, because Contour still serves the rest of the HTTPProxy.
   if (hasOnlyMissingServiceErrors(validCondition))
     return {
       kind: 'pending',
@@ -438,7 +445,7 @@ const contourWeightedRouter = createWeightedRouter({
   title: 'Contour: HTTPProxy',
   adapters: [httpProxyAdapter],
   rung: 'V1',
-  // On the e2e stack, the first request follows a new weight 10 ms after the patch. One second allows for Envoy proxies
+  // In the end-to-end tests, Contour applies a new weight 10 ms after the patch. One second allows for Envoy proxies
   // that lag behind.
   settleMs: 1000,
   writes: [

@@ -147,7 +147,10 @@ const previewRoute: PreviewRouteAdapter = {
     const isPattern = [spec.host_regex, spec.prefix_regex].includes(true);
     return isPattern ? null : formatPublicAddress(getMappingHost(spec), spec.prefix);
   },
-  /** A Mapping with the same prefix and different conditions would lose the requests that also match the preview. */
+  /**
+   * Reports another Mapping with the same prefix that outranks the user's Mapping, but not the preview's copy of it.
+   * That Mapping would lose the requests that also match the preview.
+   */
   describeObstacle: ({ object, siblings }, cohort) => {
     const spec = getMappingSpec(object);
     const copy = withCohortCondition(spec, cohort);
@@ -255,10 +258,11 @@ const findMappingLocations: SiblingRouteAdapter['findLocations'] = (object, name
 };
 
 /**
- * The canary Mapping must not add the Linkerd header, which names its Service. Emissary applies each Mapping's headers
- * to the whole group, so a Linkerd proxy that routes by it would send all users to the canary. An explicit value
- * overrides the Module's default. https://github.com/emissary-ingress/emissary at v4.1.0 (ir/irhttpmapping.py,
- * add_linkerd_headers; ir/irhttpmappinggroup.py, finalize)
+ * Turns off `add_linkerd_headers` on the canary Mapping, because that header would name the canary Service. Emissary
+ * applies each Mapping's headers to all Mappings in its group, including stable's, so a Linkerd proxy that routes by
+ * the header would send all users to the canary. The explicit `false` overrides a default from Emissary's Module
+ * resource. https://github.com/emissary-ingress/emissary at v4.1.0 (ir/irhttpmapping.py, add_linkerd_headers;
+ * ir/irhttpmappinggroup.py, finalize)
  */
 const NO_LINKERD_HEADERS = { add_linkerd_headers: false };
 
@@ -292,8 +296,8 @@ const checkStableMappingUnweighted = (userRoute: UserRoute): readonly Finding[] 
 const BUILT_IN_RESOLVERS = ['endpoint', 'kubernetes-endpoint', 'kubernetes-service'];
 
 /**
- * Reports Mapping settings under which the canary would be reached differently from stable, and that its copy cannot
- * correct.
+ * Reports Mapping settings that would make Emissary reach the canary differently from stable, and that the canary's
+ * copy of the Mapping cannot correct.
  */
 const checkMappingBackendSettings = (userRoute: UserRoute): readonly Finding[] => {
   const { resolver, auto_host_rewrite, add_linkerd_headers, load_balancer } = getMappingSpec(userRoute.object);
@@ -308,8 +312,8 @@ const checkMappingBackendSettings = (userRoute: UserRoute): readonly Finding[] =
       ),
     );
   }
-  // With `auto_host_rewrite`, the Host header becomes the name under which the pods were resolved
-  // (envoy/v3/v3route.py).
+  // With `auto_host_rewrite`, Envoy sets the Host header to the backend's DNS name, so the canary sees a different Host
+  // than stable (envoy/v3/v3route.py).
   if (auto_host_rewrite === true) {
     findings.push(
       createRouteFinding(
@@ -345,8 +349,8 @@ const checkMappingActive = (userRoute: UserRoute): readonly Finding[] => {
 };
 
 /**
- * Rejects a second Mapping in stable's group. If a group's weights add up to more than 100, Emissary drops the whole
- * group (irbasemappinggroup.py).
+ * Rejects another Mapping that matches the same requests as stable's. Emissary splits traffic within such a group of
+ * Mappings, and drops the whole group if its weights add up to more than 100 (irbasemappinggroup.py).
  */
 const checkMappingGroupConflict = (userRoute: UserRoute): readonly Finding[] => {
   const group = computeMappingGroupKey(userRoute.object);

@@ -198,8 +198,8 @@ const planKnativeRollback: TrafficRouter['planRollback'] = (cache, target, guard
   if (currentEntry === undefined) return [];
   if (stable >= 0 && canary >= 0 && currentEntry.revision !== '')
     return [buildJsonPatchRequest(ref, [rollbackTokenTest, ...buildRollbackOperations(route, target, canary)])];
-  // The entries were edited outside the rollout. The whole list is replaced, provided that it has not changed since it
-  // was read.
+  // The Knative traffic entries for stable and the canary were edited outside the rollout. The rollback therefore
+  // replaces the whole `spec.traffic` list, provided that it has not changed since it was read.
   const list = replaceStableAndCanaryEntries(route, [
     pinEntryToRevision(currentEntry, target.succeeds?.stable ?? '', total),
   ]);
@@ -226,9 +226,12 @@ const planDeferredKnativeRollback: TrafficRouter['planDeferredRollback'] = (cach
 };
 
 /**
- * Restores the original traffic list. After the point of no return, when the rollback token is gone, an entry that
- * named stable's revision names the new revision instead. After a rollback, an entry may follow the latest revision
- * again only if that is not the rejected one.
+ * Restores a Knative Service's original `spec.traffic`. After a promotion, an entry that named stable's revision names
+ * the new revision instead. A promotion is recognised by the missing fencing token for rollbacks, which is removed at
+ * the point of no return.
+ *
+ * After a rollback, an entry that followed the latest revision does so again only if the latest is not the rejected
+ * canary.
  */
 const planKnativeTrafficRestore: TrafficRouter['restore'] = (cache, target, original, guard) => {
   const routeResult = readKnativeRoute(cache, target, original);
@@ -283,7 +286,8 @@ const checkTrafficBeforeRollout = (route: KnativeRoute, target: Target): readonl
         'Retry the rollout.',
       ),
     ];
-  // With `serving.knative.dev/rollout-duration`, the status lists each revision of a target while traffic shifts
+  // Several serving revisions mean that Knative is still shifting traffic by itself. With
+  // `serving.knative.dev/rollout-duration`, the status lists each revision of a traffic target until the shift ends
   // (GetRevisionTrafficTargets).
   const servingRevisions = describeServingRevisions(object);
   if (servingRevisions.length > 1)
@@ -295,8 +299,8 @@ const checkTrafficBeforeRollout = (route: KnativeRoute, target: Target): readonl
         'Retry when it has finished.',
       ),
     ];
-  // Knative merges targets that differ only in their percentage, so its status would never match a list with
-  // duplicates.
+  // Duplicate traffic targets are rejected. Knative merges targets that differ only in their percentage, so
+  // `status.traffic` would never match `spec.traffic`.
   if (entries.some((entry) => entry !== first && entry.revision === name && entry.tag === first.tag))
     return [
       createRouteFinding(

@@ -377,8 +377,8 @@ const checkKumaRoute: NonNullable<RouteAdapter['check']> = (route, serviceNames,
  */
 const createKumaRouteAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   kind,
-  // Envoy rejects a route whose weights add up to more than 4294967295. Dozens of weights at this limit stay below
-  // that.
+  // Envoy rejects a route whose weights add up to more than 4294967295. With each weight capped at 100,000,000, even
+  // dozens of backends stay below that.
   limits: { relative: { largest: 100_000_000, parts: 1000 }, maxBackends: null },
   zeroWeightEntry: true,
   parseRules: parseKumaRouteRules,

@@ -110,9 +110,10 @@ const checkReencryptCertificate = (
 };
 
 /**
- * The `balance` annotation overrides `roundrobin`, which the router otherwise uses once two Services have a weight
- * (haproxy-config.template). `leastconn` picks the pod with the fewest open connections, and rotates among pods that
- * are tied: https://docs.haproxy.org/2.8/configuration.html#4.2-balance
+ * Reports `balance: leastconn`, under which idle pods get requests in turn regardless of their weights. `leastconn`
+ * picks the pod with the fewest open connections, and rotates among pods that are tied
+ * (https://docs.haproxy.org/2.8/configuration.html#4.2-balance). Without the annotation, the OpenShift router uses
+ * `roundrobin` once two Services have a weight (haproxy-config.template).
  */
 const checkLeastconnBalancing = (route: WeightedRoute): readonly Finding[] => {
   if (route.object.metadata.annotations?.[BALANCE_ANNOTATION] !== 'leastconn') return [];
@@ -287,8 +288,9 @@ const insertCanaryBackend: RouteAdapter['insert'] = (_rule, stable, { canary }, 
 };
 
 /**
- * Removing the last alternate backend also removes the list, because the API server does not keep an empty one. A
- * delayed rollback patch is rejected if an alternate was added since.
+ * Removes an entry from a Route's `alternateBackends`. Removing the last entry also removes the list, because the API
+ * server does not keep an empty one. The patch first tests that the list is empty, so a rollback that is sent later
+ * fails if another backend was added in the meantime.
  */
 const removeAlternateBackend = (object: KubeObject, { at }: Backend): readonly PatchOperation[] => {
   const operations = [buildRemoveOperation(at)];
@@ -298,7 +300,10 @@ const removeAlternateBackend = (object: KubeObject, { at }: Backend): readonly P
   return operations;
 };
 
-/** If the canary was moved to `spec.to`, which cannot be removed, stable replaces it with the combined weight. */
+/**
+ * Removes the canary backend from an OpenShift Route. If an outside edit moved it to `spec.to`, which cannot be
+ * removed, stable takes its place there with their combined weight.
+ */
 const removeRouteBackend: RouteAdapter['remove'] = ({ backends }, backend, object) => {
   if (backend.at !== TO_POINTER) return removeAlternateBackend(object, backend);
   const stable = backends.find(({ role }) => role === 'stable');

@@ -72,8 +72,9 @@ const computeBaselineReplicas = (cache: ObjectCache, target: Target, original: J
   );
 
 /**
- * Converts pod counts to the canary share as the plan states it. If stable has scaled up since the start, whole pods
- * give a slightly different share, so this returns the planned share that needs this many canary pods now.
+ * Converts pod counts to the canary's share of traffic, in the terms of the plan. If stable has scaled up since the
+ * start, the exact pod ratio differs slightly from the planned share. The result is then the planned share that needs
+ * this many canary pods at stable's current size.
  */
 const computePlannedCanaryShare = (
   canaryReplicas: number,
@@ -142,8 +143,8 @@ export const countReadyEndpointPods = (
 ): { readonly canary: number; readonly others: number } => {
   const canaryPrefix = toPodNamePrefix(target.canaryDeployment);
   const stablePrefix = toPodNamePrefix(target.deployment);
-  // An existing canary Deployment may be named `checkout` while stable is `checkout-primary`, so the longer prefix
-  // decides.
+  // A pod's name may start with both Deployments' names, as with the canary `checkout` and stable `checkout-primary`.
+  // The pod belongs to the Deployment with the longer name.
   const isStablePod = (pod: string): boolean =>
     stablePrefix.length > canaryPrefix.length && pod.startsWith(stablePrefix);
   const readyPodNames = slices.flatMap((slice) =>

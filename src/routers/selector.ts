@@ -58,8 +58,8 @@ const listDifferingSelectorKeys = (target: Target): readonly string[] => {
 };
 
 /**
- * A selector key is added before it is removed, which makes the JSON Patch repeatable. Removing an absent key would be
- * an error.
+ * Builds the operations that point the Service's selector at one version. A key that must be removed is first set to an
+ * empty value, because JSON Patch fails on removing an absent key. The patch can therefore be sent twice.
  */
 const buildSelectorSwitchOperations = (target: Target, version: VersionRole): readonly PatchOperation[] =>
   listDifferingSelectorKeys(target).flatMap((key) => {
@@ -98,7 +98,7 @@ const planSelectorSwitch: TrafficRouter['planTraffic'] = (cache, target, desired
   // If a selector key was added or changed outside the rollout, the switched selector might match no pod.
   if (toCanonicalJson(readServiceSelector(cache, target)) !== toCanonicalJson(expectedSelector))
     return problem(`the selector of ${formatObjectRef(ref)} was changed after the pre-flight checks`);
-  // A Service has no generation, so the selector itself is tested.
+  // A Service has no `metadata.generation`, so the patch detects concurrent edits by testing the selector itself.
   const guards = [
     buildFencingTokenTest(ref, guard.holder),
     buildTestOperation('/metadata/uid', getCachedObject(cache, ref)?.metadata.uid ?? ''),
@@ -200,8 +200,8 @@ const checkServiceSelector: TrafficRouter['check'] = (cache, target) => {
 };
 
 /**
- * The blue-green router, whose only route is the Service itself. The target holds both selectors, so the watchdog's
- * patch can be built at any weight.
+ * The blue-green router, which switches the Service's own selector. Both versions' selectors are stored in the
+ * rollout's `Target`, so the watchdog's rollback patch can be built before or after the switch.
  */
 export const selectorRouter: TrafficRouter = {
   name: 'selector',
@@ -247,6 +247,7 @@ export const selectorRouter: TrafficRouter = {
   restore: (cache, target, _original, guard) =>
     isSelectorSwitchedToCanary(cache, target) ? [buildSwitchToStablePatch(target, guard.holder)] : [],
   verify: verifySelectorSwitch,
-  // `spec.selector` is an atomic map, so field managers and GitOps tools own either all of it or none.
+  // The whole `spec.selector` is listed instead of single keys. It is an atomic map, so field managers and GitOps tools
+  // own either all of it or none.
   listWrittenFields: (_cache, target) => ({ [toCacheKey(buildServiceRef(target))]: ['spec.selector'] }),
 };

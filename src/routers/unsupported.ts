@@ -51,8 +51,8 @@ export const UNSUPPORTED_ROUTERS: readonly UnsupportedRouter[] = [
       { apiVersion: 'traefik.containo.us/v1alpha1', kind: 'IngressRoute', plural: 'ingressroutes', isNamespaced: true },
     ],
     takes: [],
-    // Traefik 2.10 and 2.11 install the CRDs of both API groups, so serving the legacy group is not a problem in
-    // itself.
+    // Traefik 2.10 and 2.11 install the CRDs of both `traefik.io` and the legacy `traefik.containo.us`. The legacy
+    // group is therefore reported only if one of its objects references the Service.
     isUsual: true,
     // Traefik 3 does not read the `traefik.containo.us` group: https://doc.traefik.io/traefik/migrate/v2-to-v3-details/
     why: 'Traefik 3 no longer supports the API group `traefik.containo.us`',

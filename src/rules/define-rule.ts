@@ -42,9 +42,15 @@ interface ClusterCheckDefinition extends Pick<ClusterCheck, 'name' | 'appliesToA
    * or null if that kind was not read. Pre-flight itself reports kinds that RBAC forbids as not checked.
    */
   readonly check: (context: CheckContext, report: ReportFinding, ...lists: (readonly KubeObject[] | null)[]) => void;
-  /** Returns list requests that `lists` cannot express, such as those in another namespace. They add no permission. */
+  /**
+   * Returns extra Kubernetes list requests that the check needs and `lists` cannot express, such as those in another
+   * namespace. No RBAC permission is derived from them.
+   */
   readonly extraReads?: (context: CheckContext) => readonly ListRef[];
-  /** Returns list requests that RBAC often forbids. Pre-flight does not report their failure, but `check` may. */
+  /**
+   * Returns Kubernetes list requests that the check can do without, because RBAC often forbids them. If one fails,
+   * pre-flight reports nothing, and leaves it to `check` to warn about the missing objects.
+   */
   readonly optionalReads?: (context: CheckContext) => readonly ListRef[];
   /** The RBAC permissions that the generated Role grants for `extraReads` and `optionalReads`. */
   readonly extraPermissions?: readonly Permission[];

@@ -47,8 +47,8 @@ export const formatWatchdogRole: Watchdog['formatRole'] = ({ target, watchdog })
     ...listRollbackPatchTargets(target).map((ref) => [ref, 'get, patch'] as const),
   ];
   const roles = [...Map.groupBy(rules, ([ref]) => ref.namespace)].map(([roleNamespace, namespaceRules]) => {
-    // In another namespace the name gets a prefix, because Deployments of the same name in several namespaces may share
-    // the gateway's namespace.
+    // A watchdog Role in another namespace, such as a shared gateway's, gets the rollout's namespace as a name prefix.
+    // Otherwise same-named Deployments from different namespaces would need the same Role name there.
     const name = JSON.stringify(
       `${roleNamespace === namespace ? '' : `${namespace}-`}${buildWatchdogName(deployment)}`,
     );

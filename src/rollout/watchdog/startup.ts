@@ -30,8 +30,8 @@ export const evaluateWatchdogStartup = (
   health: WatchdogHealth,
   { pods, log }: WatchdogPods,
 ): StageProgress => {
-  // The pods are checked too, because a Job reports its ready pods only from Kubernetes 1.24 on (feature gate
-  // JobReadyPods, KEP-2879).
+  // The readiness of the watchdog's pods is also checked directly, because a Job reports its ready pods only from
+  // Kubernetes 1.24 on (feature gate JobReadyPods, KEP-2879).
   if (health.kind === 'alive' || (health.kind === 'unready' && pods.some(isReadyConditionTrue)))
     return { kind: 'done' };
   const name = `watchdog (${formatObjectRef(getWatchdogJobRef(plan.target))})`;

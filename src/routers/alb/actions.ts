@@ -126,7 +126,8 @@ const createTargetGroupParser =
       // The port is compared as a string, because `80` and `"80"` are the same port.
       pair: String(servicePort),
       key: toCanonicalJson([service, group, servicePort === undefined ? null : String(servicePort)]),
-      // No identity tests are needed, because the patch tests the annotation's whole text.
+      // The JSON Patch need not test that this target group is still at its index, because it already tests the whole
+      // text of the action annotation.
       identity: [],
     };
   };

@@ -100,7 +100,10 @@ const isAlbIngress = (object: KubeObject): boolean =>
   hasIngressClass(object, 'alb') ||
   Object.keys(object.metadata.annotations ?? {}).some((key) => key.startsWith(ALB_ACTIONS_PREFIX));
 
-/** Restores the action annotation's exact original text, if it differs only in the canary backends and the weights. */
+/**
+ * Restores an ALB action annotation to its exact original text. Returns null if it differs from the original in more
+ * than the canary backends and the weights.
+ */
 const restoreActionAnnotation: NonNullable<RouteAdapter['restoreForm']> = (rule, record, object) => {
   const currentAnnotation = parseActionAnnotationForm(rule.form);
   const originalAnnotation = parseActionAnnotationForm(record.form);
@@ -212,7 +215,8 @@ const createAlbWeightedRouter = (service: KubeObject | null): TrafficRouter =>
     name: 'alb',
     title: 'AWS Load Balancer Controller: Ingress with an action annotation',
     adapters: [createAlbRouteAdapter(service)],
-    // An Ingress has no status for its rules, and the controller's Events do not name a generation.
+    // A weight can only be confirmed as written (V0). An Ingress has no status for its rules, and the ALB controller's
+    // Events do not say which generation they refer to.
     rung: 'V0',
     // The controller calls AWS, which then programs every node of the load balancer. Users report delays of up to
     // several minutes.
@@ -231,7 +235,8 @@ const albWeightedRouter: TrafficRouter = {
   ...createAlbWeightedRouter(null),
   planTraffic: (cache, target, ...rest) => {
     const service = findStableService(cache, target);
-    // Authentication annotations may have been added to the Service since the pre-flight check.
+    // Repeats the check that a canary target group would not change the ALB's authentication, because auth annotations
+    // may have been added to the Service since pre-flight.
     const routeLosingAuth = listExistingRoutes(cache, target).find(
       ({ object }) => service !== null && listRulesLosingAuth(object, service, target).length > 0,
     );

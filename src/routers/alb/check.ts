@@ -45,8 +45,8 @@ const formatForwardActionAdvice = (
   paths: string,
 ): string => {
   const annotations = route.object.metadata.annotations ?? {};
-  // An action has one port, so a second port needs an action with a different name. Otherwise it would replace the
-  // first.
+  // An ALB action forwards to one port of the Service. The action suggested for a second port needs a different name,
+  // or its annotation would replace the first.
   const baseName = isFirstPort ? service : `${service}-${port}`;
   const name = annotations[`${ALB_ACTIONS_PREFIX}${baseName}`] === undefined ? baseName : `${baseName}-weighted`;
   const renamedAnnotations: string[] = [];
@@ -89,7 +89,10 @@ const checkPathsWithoutAction = (route: WeightedRoute, { service }: ServiceNames
   });
 };
 
-/** Reports a path whose action annotation exists only under a different prefix. */
+/**
+ * Reports an Ingress path whose action annotation has a prefix other than `alb.ingress.kubernetes.io/`, which is the
+ * only supported one.
+ */
 const checkActionAnnotationPrefix = (route: WeightedRoute): readonly Finding[] => {
   const keys = Object.keys(route.object.metadata.annotations ?? {});
   const findings: Finding[] = [];
@@ -177,8 +180,8 @@ export const checkAlbTargetType = (
 };
 
 /**
- * Reports an action whose `servicePort` is not a port of the Service. The controller builds nothing for it
- * (pkg/k8s/service_utils.go, `LookupServicePort`).
+ * Reports an ALB action whose `servicePort` is not a port of the Service. The AWS Load Balancer Controller cannot build
+ * a target group for it (pkg/k8s/service_utils.go, `LookupServicePort`).
  */
 export const checkActionServicePorts = (
   route: Pick<WeightedRoute, 'ref' | 'rules'>,
@@ -218,9 +221,10 @@ const listSingleTargetGroupRules = (object: KubeObject, serviceNames: ServiceNam
 };
 
 /**
- * Lists the actions whose authentication would change for all users once the canary is added. The controller applies
- * the Service's auth annotations only with a single target group (enhanced_backend_builder.go, buildAuthConfig), and
- * they cannot be copied to this Ingress.
+ * Lists the ALB actions whose authentication would change for all users once the canary is added as a second target
+ * group. The controller applies the Service's auth annotations only while an action has one target group
+ * (enhanced_backend_builder.go, buildAuthConfig). Returns none if the rollout can avoid the change by copying those
+ * annotations to the Ingress.
  */
 export const listRulesLosingAuth = (
   object: KubeObject,
@@ -232,8 +236,9 @@ export const listRulesLosingAuth = (
 };
 
 /**
- * An Ingress's annotations apply to all of its paths, and paths that already have authentication must keep it. Adding a
- * `group.name` is not advised, because the Ingress would get a new load balancer (docs/guide/ingress/annotations.md,
+ * Formats advice on moving ALB authentication from the Service to an Ingress. An Ingress's annotations apply to all of
+ * its paths, so if it already has authentication, the path needs an Ingress of its own. The advice never suggests
+ * adding a `group.name`, because the Ingress would then get a new load balancer (docs/guide/ingress/annotations.md,
  * "Rename behavior").
  */
 const formatServiceAuthAdvice = (hasIngressAuth: boolean): string =>
@@ -317,8 +322,8 @@ const checkStickyTargets = (
 };
 
 /**
- * Checks the authentication and stickiness of each action that forwards only to stable. If a path has no action, it
- * checks the action that the advice would suggest.
+ * Checks the authentication and stickiness of each ALB action that forwards only to stable. If stable is only a direct
+ * backend, stickiness is checked for the action that pre-flight tells the user to add.
  */
 export const checkSingleTargetGroupActions = (
   route: Pick<WeightedRoute, 'ref' | 'object'>,

@@ -65,7 +65,8 @@ const CONDITIONS_PREFIX = `${ALB_ANNOTATION_PREFIX}conditions.`;
 const TRANSFORMS_PREFIX = `${ALB_ANNOTATION_PREFIX}transforms.`;
 
 /**
- * Limits the length of an action's name, so that an annotation name with the longest prefix stays within 63 characters.
+ * Limits the length of a preview's ALB action name. The name becomes part of annotation names such as
+ * `conditions.NAME`, which may have at most 63 characters.
  */
 const MAX_ACTION_NAME_LENGTH = 48;
 
@@ -123,8 +124,8 @@ interface StablePath {
 }
 
 /**
- * Lists the Ingress paths whose action forwards to stable. Fails if one of them cannot take the preview's extra
- * condition.
+ * Lists the Ingress paths whose ALB action forwards to stable. Fails if the preview's header or cookie condition cannot
+ * be added to one of them.
  */
 const listPathsForPreview = (
   object: KubeObject,
@@ -173,8 +174,8 @@ const withUseAnnotationBackend = (path: UnknownRecord, name: string): Json =>
   cloneJsonWithChanges({ ...path, backend: { service: { name, port: { name: 'use-annotation' } } } });
 
 /**
- * Represents all preview paths of the Ingress as one preview rule. They are removed starting from the last, so that the
- * indexes stay valid.
+ * Groups all paths that the preview added to the Ingress into one `PreviewRule`. Cleanup removes them from last to
+ * first, so that the remaining indexes stay valid.
  */
 const readPreviewIngressPaths = (object: KubeObject, service: string): readonly PreviewRule[] => {
   const previewPaths = listIngressPaths(object).filter((path) => isPreviewActionName(path.service ?? '', service));
@@ -203,15 +204,18 @@ interface ForwardTargetGroup {
   readonly weight?: unknown;
 }
 
-/** Represents a preview action and its conditions and transforms annotations as one preview rule. */
+/**
+ * Reads a preview's ALB action annotation, together with its `conditions` and `transforms` annotations, as one
+ * `PreviewRule`.
+ */
 const readPreviewAction = (object: KubeObject, name: string, service: string): PreviewRule => {
   const keys = Object.keys(object.metadata.annotations ?? {});
   const actionKey = `${ALB_ACTIONS_PREFIX}${name}`;
   const action: ForwardAction = asRecord(parseAnnotationObject(object, actionKey));
   const targetGroups: readonly ForwardTargetGroup[] = asArray(action.forwardConfig?.targetGroups).map(asRecord);
   const targetGroup = targetGroups.find(({ weight }) => weight !== 0);
-  // Without its conditions annotation, the preview path would match all requests, so it may then only be pointed at
-  // stable.
+  // If the preview's ALB `conditions` annotation is missing, its path matches every user's requests. The path is then
+  // never pointed at the new version, only at stable.
   const hasConditions = keys.includes(`${CONDITIONS_PREFIX}${name}`);
   return {
     service: hasConditions ? (asString(targetGroup?.serviceName) ?? '') : '',

@@ -20,9 +20,10 @@ import {
 } from './actions.ts';
 
 /**
- * The Ingress needs some extra annotations while it has the canary target group. The controller reads them from the
- * stable Service only for a single target group, or looks them up by stable's name. They are written in the same patch
- * as the canary backend. https://github.com/kubernetes-sigs/aws-load-balancer-controller at 225f445 (3.5), pkg/ingress
+ * The ALB annotations of an Ingress or Service. Some must be copied to the Ingress while it has the canary target
+ * group, in the same patch as the canary backend. Without the copies, settings would be lost: the controller reads some
+ * from stable's Service only while an action has one target group, and looks up others by that Service's name.
+ * https://github.com/kubernetes-sigs/aws-load-balancer-controller at 225f445 (3.5), pkg/ingress
  */
 export type AlbAnnotations = Readonly<Record<string, string>>;
 
@@ -111,8 +112,9 @@ export const findAuthAnnotationsToCopy = (
 };
 
 /**
- * Copies the target control port annotations for the canary, because a sidecar agent's port is keyed by the Service's
- * name (model_build_target_group.go, buildTargetGroupTargetControlPort).
+ * Copies stable's ALB `target-control-port` annotations for the canary. They give the port of a sidecar agent, and
+ * their keys contain the Service's name, so stable's do not apply to the canary Service (model_build_target_group.go,
+ * buildTargetGroupTargetControlPort).
  */
 const buildControlPortAnnotations = (
   ingress: KubeObject,

@@ -29,7 +29,10 @@ export const mergeOperationsIntoPatch = (
   );
 };
 
-/** Returns the object as it will be after these patches, which may move its list entries. */
+/**
+ * Applies patches that have not been sent yet to a copy of the object. Further operations need this result, because the
+ * patches may move list entries.
+ */
 export const applyPendingPatches = (
   requests: readonly WriteRequest[],
   { ref, object }: { readonly ref: ObjectRef; readonly object: KubeObject },

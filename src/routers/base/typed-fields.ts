@@ -8,8 +8,9 @@ import { asArray, asRecord } from '../../util/shape.ts';
 export type Unvalidated<Fields> = { readonly [Key in keyof Fields]?: unknown };
 
 /**
- * Returns a route's rules or backends, or none if the field is not a list. An item that is not an object becomes an
- * empty one. A route that is reported as unreadable is still searched for previews and mirrors, which must not throw.
+ * Reads a route's list of rules or backends without throwing. A value that is not a list gives an empty list, and an
+ * item that is not an object becomes an empty object. This is needed because even a malformed route is searched for
+ * previews and mirrors.
  */
 export const asObjectList = <Item extends object>(list: readonly Item[] | undefined): readonly Item[] =>
   asArray(list).map(asRecord) as Item[];

@@ -100,7 +100,8 @@ const checkDynamicWeightReload = (route: WeightedRoute, stableRules: readonly Ro
 };
 
 /**
- * The controller validates a `rewritePath` differently in a split than in a plain action:
+ * Reports a `rewritePath` with a quote or a backslash. The F5 controller may reject it once the action becomes a split,
+ * because it validates the two differently:
  * https://docs.nginx.com/nginx-ingress-controller/configuration/virtualserver-and-virtualserverroute-resources/#actionproxy
  */
 const checkRewritePathQuotes = (route: WeightedRoute, rule: RouteRule): readonly Finding[] => {

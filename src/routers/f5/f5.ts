@@ -39,7 +39,7 @@ import {
   type VirtualServerSplit,
 } from './virtual-server.ts';
 
-/** The saved `form` of a rule that has a single action and no splits. */
+/** Marks, in the saved state, a VirtualServer rule that originally had a single `action` and no `splits`. */
 const ACTION_FORM = 'action';
 const SPLITS_FORM = 'splits';
 const TOTAL_WEIGHT = 100;

@@ -106,8 +106,8 @@ const hasCohortCondition = (route: VirtualServerRouteEntry, { kind, name }: Coho
     .some((condition) => condition[kind]?.toLowerCase() === name.toLowerCase());
 
 /**
- * Represents all preview matches of a route as one preview rule, so that cleanup removes the `matches` field if the
- * route did not have one.
+ * Groups all matches that the preview added to a VirtualServer route into one `PreviewRule`. Cleanup can then remove
+ * the whole `matches` field if it holds nothing else.
  */
 const readPreviewMatches = (
   route: VirtualServerRouteEntry,
@@ -149,7 +149,7 @@ const insertPreviewMatches: PreviewRulesAdapter['open'] = (object, service, targ
   );
   if (matchOperations.length === 0) return problem(`no rule routes to Service ${service}`);
 
-  // A stable upstream is copied only if one of the new matches references the copy.
+  // One of stable's upstreams is copied for the preview only if a new preview match routes to that copy.
   const matchesJson = JSON.stringify(matchOperations);
   const upstreamOperations: PatchOperation[] = [];
   for (const upstream of listUpstreams(object)) {

@@ -23,7 +23,10 @@ import {
  */
 interface ConvertedRule {
   readonly rule: RouteRule;
-  /** The route's index in `spec.routes` or `spec.subroutes`. It differs from the rule's index, which counts matches. */
+  /**
+   * The route's index in `spec.routes` or `spec.subroutes`. It differs from `rule.index`, because each entry in a
+   * route's `matches` also counts as a rule.
+   */
   readonly routeIndex: number;
   readonly entry: VirtualServerRouteEntry;
   readonly path: string;
@@ -32,8 +35,8 @@ interface ConvertedRule {
 }
 
 /**
- * Returns true for a route with a single action, which keeps its position in the NGINX configuration. Routes with
- * `matches` or `splits` are written first.
+ * Returns true for a VirtualServer route with one `action` and no `matches` or `splits`. The F5 controller writes such
+ * routes into the NGINX configuration in their original order, after all other routes.
  */
 const isSingleActionRoute = ({ action, matches, splits }: VirtualServerRouteEntry): boolean =>
   action !== undefined && splits === undefined && (matches ?? []).length === 0;
@@ -42,7 +45,8 @@ const listRulesConvertedToSplits = ({ object, rules }: WeightedRoute): readonly 
   const convertedRules: ConvertedRule[] = [];
   for (const [routeIndex, entry] of listVirtualServerRoutes(object).entries()) {
     if (entry.path === undefined || !isSingleActionRoute(entry)) continue;
-    // A route with a single action is its rule's only backend.
+    // A route with a single `action` has no list of backends, so its one backend has the same JSON Pointer as the route
+    // itself.
     const pointer = buildRoutePointer(object, routeIndex);
     const rule = rules.find(({ backends }) => backends.some(({ role, at }) => role === 'stable' && at === pointer));
     if (rule === undefined) continue;
@@ -187,8 +191,9 @@ const parseNginxSize = (size: string): number | null => {
 };
 
 /**
- * NGINX checks a request's body size against the first location, which does not have the upstream's limit once the
- * route uses splits. https://github.com/nginx/kubernetes-ingress/issues/7937
+ * Reports an upstream's `client-max-body-size` that would stop working once the route uses `splits`. NGINX checks the
+ * body size in the path's own location, but the upstream's limit then moves to the split's internal location, so large
+ * requests get a 413. https://github.com/nginx/kubernetes-ingress/issues/7937
  */
 const checkBodySizeLimit = (route: WeightedRoute, { rule, upstream }: ConvertedRule): readonly Finding[] => {
   const size = upstream['client-max-body-size'] ?? '';
@@ -254,8 +259,9 @@ const checkTrailingSlashRedirect = (route: WeightedRoute, { rule, path }: Conver
 };
 
 /**
- * The controller quotes a regex path for an action, but not for splits (generateDefaultSplitsConfig takes the path
- * without generatePath). NGINX ends an unquoted token at a brace, a semicolon or a space.
+ * Reports a regex path that would break the NGINX configuration once the route uses `splits`. The F5 controller quotes
+ * a regex path for an `action`, but not for `splits` (generateDefaultSplitsConfig takes the path without generatePath).
+ * NGINX ends an unquoted token at a brace, a semicolon or a space.
  */
 const checkUnquotedRegexPath = (route: WeightedRoute, { rule, path }: ConvertedRule): readonly Finding[] => {
   if (!/[{};\s"']/.test(/^~\*?\s*(.*)$/s.exec(path)?.[1] ?? '')) return [];

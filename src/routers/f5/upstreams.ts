@@ -78,15 +78,16 @@ export const listPreviewUpstreamNames = (object: KubeObject, serviceNames: Servi
 /** Whether an upstream belongs to stable, the canary or another Service. */
 interface UpstreamClassification {
   readonly role: BackendRole;
-  /** The name of the stable upstream that this upstream is, or is a copy of. */
+  /** The name that pairs a stable upstream with its canary copy. For both, it is the stable upstream's name. */
   readonly pair: string;
 }
 
 export type ClassifyUpstream = (name: string) => UpstreamClassification;
 
 /**
- * Creates a function that classifies upstreams by name. A split may still reference the canary upstream after its
- * definition was removed.
+ * Creates a function that classifies a VirtualServer's upstream, by name, as stable's, the canary's or another
+ * Service's. The canary's upstream name is recognised even if its definition was removed, because a split may still
+ * reference it.
  */
 export const createUpstreamClassifier = (object: KubeObject, serviceNames: ServiceNames): ClassifyUpstream => {
   const namespace = object.metadata.namespace ?? serviceNames.namespace;
@@ -122,8 +123,8 @@ export const formatUpstreamService = (upstream: VirtualServerUpstream, service: 
 };
 
 /**
- * Returns the name of the canary's session affinity cookie, or null if the upstream has none. If the canary used
- * stable's cookie, its users would return to a different stable pod.
+ * Returns the name of the canary's session affinity cookie, or null if the upstream has none. The canary needs its own
+ * name. Otherwise it would overwrite stable's cookie, and its users would later return to a different stable pod.
  *
  * The name may contain letters, digits and `_`: https://github.com/nginx/kubernetes-ingress at 0eb3072 (5.5):
  * pkg/apis/configuration/validation/virtualserver.go (cookieNameFmt)

@@ -31,15 +31,15 @@ const buildCohortHeaderMatch = (cohort: Cohort): HttpHeaderMatch =>
     : { type: 'RegularExpression', name: 'Cookie', value: buildCohortCookiePattern(cohort) };
 
 /**
- * Only the first match for a header name counts (HTTPRouteMatch.headers), so the preview's match would replace the
- * route's own match on that header.
+ * Returns true if the rule already matches on this header. The Gateway API uses only the first match for each header
+ * name (HTTPRouteMatch.headers), so a preview on the same header would replace the rule's own condition.
  */
 const hasHeaderMatch = ({ matches = [] }: HttpRouteRule, name: string): boolean =>
   matches.flatMap(({ headers = [] }) => headers).some((header) => header.name.toLowerCase() === name.toLowerCase());
 
 /**
- * Builds the preview copy of a rule. Its extra header match outranks the user's rule, but not a rule with a longer
- * path. That order also applies across routes.
+ * Builds the preview's copy of a Gateway API rule. The copy has one more header match, so it outranks the user's rule,
+ * but not a rule with a longer path. This ranking also applies between separate route objects.
  */
 const buildPreviewRule = (rule: HttpRouteRule, service: string, condition: HttpHeaderMatch): HttpRouteRule => {
   const { sessionPersistence: _sessionPersistence, filters = [], ...rest } = rule;

@@ -13,15 +13,16 @@ export interface GatewayProfile {
   /** The time that a route change takes to reach the last proxy. */
   readonly settleMs: Ms;
   /**
-   * The verification level that the `Accepted` condition proves. V1 means that this generation is on its way to the
-   * proxies. V0 means that acceptance gives no timing, so the rollout waits for the settle time.
+   * What the route's `Accepted` condition proves in this implementation. V1 means that the current generation is on its
+   * way to the proxies. V0 means that the condition does not show when the proxies get it, so the rollout waits for
+   * `settleMs`.
    */
   readonly accepted: 'V0' | 'V1';
   /** A description of when the implementation reports `Accepted`, for the table in the docs. */
   readonly acceptance: string;
   /**
-   * The condition types which confirm that the data plane has the route. The rollout waits for those that are present.
-   * If one is not reported, acceptance only counts as V0.
+   * The status condition types which confirm that the proxies have the route. The rollout waits for those that are
+   * present. If one is not reported, the weight only counts as written (V0), and not as applied.
    */
   readonly applied: readonly string[];
   readonly limits: RelativeLimits;
@@ -253,8 +254,8 @@ export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
 ];
 
 /**
- * Returns the profile for a controller name, or the generic one. The full name is tried before its domain, because one
- * project may have two implementations.
+ * Returns the profile of the Gateway API implementation with this `controllerName`, or the generic profile. The full
+ * name is tried before its domain, because two implementations may share a domain, as kgateway and agentgateway do.
  */
 export const getGatewayProfile = (controllerName: unknown): GatewayProfile => {
   const name = asString(controllerName) ?? '';

@@ -63,7 +63,10 @@ const isConditionStale = ({ observedGeneration = 0 }: RouteCondition, generation
 const isConditionForCurrentGeneration = ({ observedGeneration = 0 }: RouteCondition, generation: number): boolean =>
   observedGeneration > 0 && observedGeneration >= generation;
 
-/** Verifies one controller's status for one parent. Returns null if the router's default verification level applies. */
+/**
+ * Checks one controller's status for one parent of a Gateway API route. Returns null if the status confirms the current
+ * generation, so that the router's usual verification level applies.
+ */
 const verifyParentStatus = (route: WeightedRoute, parent: string, status: RouteParentStatus): Verification | null => {
   const generation = route.object.metadata.generation ?? 0;
   const routeName = formatObjectRef(route.ref);
@@ -99,7 +102,7 @@ const verifyParentStatus = (route: WeightedRoute, parent: string, status: RouteP
   if (partialCondition?.status === 'True')
     return waitForParentTo(`accept all rules of ${routeName} (${formatControllerMessage(partialCondition)})`);
 
-  // The verification level of an accepted route depends on the implementation.
+  // How much `Accepted` proves about the proxies depends on the Gateway API implementation.
   const { accepted: acceptanceLevel, applied } = getGatewayProfile(status.controllerName);
   const reportedConditions = applied
     .map((type) => findParentCondition(status, type))

@@ -124,8 +124,9 @@ const checkStickyHttpRoute: CookieRuleFormat['check'] = (route, sources) => {
       buildStickyUnsupportedFinding(route, 'only an HTTPRoute of gateway.networking.k8s.io does', 'Remove `sticky`.'),
     ];
   const findings: Finding[] = [];
-  // A cookie rule and a preview rule each have one more header match than the user's rule. The older route wins such a
-  // tie, so the preview would lose.
+  // `sticky` cannot be combined with `preview`. The session cookie's rule and the preview's rule each have one more
+  // header match than the user's rule. The Gateway API gives such a tie to the older route, so testers with stable's
+  // cookie would not reach the preview.
   if (target.preview !== undefined && !hasMatchCohort(target)) {
     const reason = "testers who have stable's cookie would not reach the preview";
     findings.push(buildStickyUnsupportedFinding(route, reason, 'Remove `preview` or `sticky`.'));
@@ -147,7 +148,7 @@ export const createHttpRouteStickyAdapter = (rules: RouteAdapter['parseRules']):
     headers: 'filters',
     position: 'end',
     // Traefik keeps only one list of filters for each Service and port, taken from the last backendRef (3.7.1,
-    // loadService). The cookie rules must therefore set the cookie too.
+    // loadService). The rules that match the session cookie come last, so they must also have the filter that sets it.
     repeatsCookie: (route) => listControllerProfiles(route).some(({ name }) => name === 'traefik'),
     formatFieldPath: () => 'spec.rules',
     backendField: ({ text }, { name }) => `${text}.backendRefs[${name}]`,

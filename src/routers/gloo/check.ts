@@ -46,8 +46,8 @@ const formatGlooStatus = (route: WeightedRoute, { state, text }: GlooStatus): st
   `Gloo ${state === 'Rejected' ? 'rejected' : 'reports a warning for'} ${formatObjectRef(route.ref)}: ${text}`;
 
 /**
- * An existing Gloo warning also blocks the rollout, because it could not be distinguished from one caused by the
- * canary.
+ * Reports a route that Gloo has not accepted before the rollout. Even a Gloo warning blocks the rollout, because it
+ * could not later be distinguished from a warning caused by the canary.
  */
 const buildNotAcceptedFinding = (route: WeightedRoute, glooStatus: GlooStatus): Finding =>
   createFinding(

@@ -70,8 +70,8 @@ const parseSingleDestination = (single: UnknownRecord, pointer: string, serviceN
 };
 
 /**
- * Parses the backends of a route action. Returns an empty list if it has none of its own, and null if the format is
- * unknown.
+ * Parses the backends of a Gloo `routeAction`. Returns an empty list if it has neither `single` nor `multi`, and null
+ * if its destinations are malformed.
  */
 const parseRouteActionBackends = (
   { single, multi }: GlooRouteAction,
@@ -123,8 +123,8 @@ const insertCanaryDestination: RouteAdapter['insert'] = (rule, stable, weights, 
 };
 
 /**
- * Converts `multi` back to `single`. If a destination or options were added during the rollout, the list stays, and
- * stable gets the canary's weight.
+ * Converts a Gloo route's `multi` action back to the original `single`. If another destination or `options` were added
+ * during the rollout, the action stays `multi`, and stable gets the canary's weight.
  */
 const restoreSingleDestination: NonNullable<RouteAdapter['restoreForm']> = ({ backends }) => {
   const canaries = backends.filter(({ role }) => role === 'canary');
@@ -158,8 +158,8 @@ const pointDestinationAtStable: RouteAdapter['rename'] = (backend, serviceNames)
  */
 const createGlooRouteAdapter = (kind: SupportedRouteKind): RouteAdapter => ({
   kind,
-  // Envoy rejects a route whose weights add up to more than 4294967295. Dozens of weights at this limit stay below
-  // that.
+  // Envoy rejects a route whose weights add up to more than 4294967295. With each weight capped at 100,000,000, even
+  // dozens of backends stay below that.
   limits: { relative: { largest: 100_000_000, parts: 1000 }, maxBackends: null },
   zeroWeightEntry: true,
   parseRules: parseGlooRouteRules,

@@ -43,8 +43,8 @@ interface PreviewServices {
 }
 
 /**
- * Points a destination at the preview Service, and drops its subset, which belongs to stable's Upstream. Returns null
- * if the destination is for neither of the two Services.
+ * Points a Gloo destination at the preview Service, and drops its subset, which only stable's Upstream defines. Returns
+ * null if the destination references neither stable's Service nor the preview Service.
  */
 const pointDestinationAtPreview = (
   { destination }: GlooWeightedDestination,

@@ -47,7 +47,8 @@ const isStableInAmbientMode = (cache: ObjectCache, target: Target): boolean => {
  */
 const classifyMeshOrGatewayUse = (object: KubeObject): 'mesh' | 'both' | 'gateways' => {
   const { gateways = [], hosts = [] } = getVirtualServiceSpec(object);
-  // A delegate VirtualService has no hosts, and inherits the gateways of its root.
+  // A VirtualService without hosts is a delegate. It inherits its gateways from the VirtualService that delegates to
+  // it, so it may serve both mesh and gateway traffic.
   if (hosts.length === 0) return 'both';
   if (gateways.every((name) => name === 'mesh')) return 'mesh';
   return gateways.includes('mesh') ? 'both' : 'gateways';

@@ -140,8 +140,9 @@ const checkAmbiguousStableSubset = (
 };
 
 /**
- * Checks a Service that stable shares with other Deployments. Traffic to their pods must not count as stable's, and
- * previews and mirrors would capture it because they match by host.
+ * Checks a VirtualService rule for a Service that selects both stable's pods and other Deployments' pods. The rule must
+ * use stable's subset, so that traffic to the other pods does not count as stable's. Previews and mirrors would also
+ * capture that traffic, because they select destinations by host.
  */
 const checkSharedServiceSubsets = (
   route: WeightedRoute,
@@ -229,8 +230,8 @@ const checkExistingMirrors = (
 // The checks in this section warn about behaviour that users may not expect.
 
 /**
- * Istiod treats any host with a dot as fully qualified. It only expands a short name such as `checkout`
- * (pilot/pkg/model, ResolveShortnameToFQDN).
+ * Reports a partly qualified host such as `checkout.shop`, which may not resolve. Istiod treats any host with a dot as
+ * fully qualified, and only expands a short name such as `checkout` (pilot/pkg/model, ResolveShortnameToFQDN).
  */
 const checkPartiallyQualifiedHosts = (route: WeightedRoute, rule: RouteRule): readonly Finding[] => {
   const hosts = listBackendsByRole(rule, 'stable').flatMap(({ fields }) => parseIstioDestination(fields)?.host ?? []);

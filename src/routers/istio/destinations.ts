@@ -95,9 +95,9 @@ const classifyDestinations = (
 };
 
 /**
- * Finds the subsets in a list of destinations that belong to stable. If there are several candidates, it picks the one
- * before the canary entry, because stable has no weight at 100%. Without a canary entry, it picks those that have
- * weight.
+ * Finds which subsets in a rule's Istio destinations belong to stable. If there are several candidates, it picks the
+ * one listed just before the canary's destination. Weights cannot decide then, because stable's is 0 when the canary
+ * has 100%. If there is no canary destination, it picks the candidates with a weight above 0.
  */
 export const findStableSubsets = (
   entries: readonly RouteDestination[],

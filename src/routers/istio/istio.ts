@@ -60,8 +60,8 @@ const createRouteDestinationParser = (
 };
 
 /**
- * The effective weight of a rule's only destination if its weight is 0. It is larger than any planned weight, so that
- * it cannot be mistaken for a written one.
+ * The effective weight given to an Istio rule's only destination when its weight is 0, because it still gets all
+ * traffic. The value is larger than any weight that the rollout writes, so that it cannot be mistaken for one.
  */
 const SOLE_DESTINATION_WEIGHT = 1_000_000;
 

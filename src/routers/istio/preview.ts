@@ -42,7 +42,8 @@ const buildPreviewRule = (
   // The rollout's own mirror, which is at 0% at this point, is dropped so that preview requests are never mirrored.
   const keptMirrors = mirrors.filter(({ percentage }) => percentage?.value !== 0);
   const { weight: _weight, destination = {}, ...entryFields } = stable;
-  // The subset is dropped, because subsets are defined for stable's host.
+  // The preview's destination gets no `subset`, because DestinationRule subsets are defined for stable's host and not
+  // for the preview Service.
   const { subset: _subset, ...destinationFields } = destination;
   const host = replaceServiceInHost(destination.host ?? '', previewService);
   return {
@@ -55,8 +56,8 @@ const buildPreviewRule = (
 };
 
 /**
- * Returns true if the rule already matches on this header. `withoutHeaders` counts too, because a copy with the preview
- * condition would match nothing.
+ * Returns true if the VirtualService rule already has a condition on this header. `withoutHeaders` counts too, because
+ * a preview rule that both required and excluded the header would match nothing.
  */
 const hasHeaderMatch = ({ match = [] }: VirtualServiceRule, name: string): boolean =>
   match

@@ -98,7 +98,8 @@ const checkExistingCanaryIngresses = (userRoute: UserRoute, target: TargetWithSe
 };
 
 /**
- * In ingress-nginx, the first Ingress that references a Service decides whether that Service is a canary:
+ * Reports a regular Ingress that already routes to the canary Service, which would make ingress-nginx ignore the canary
+ * weight. The first Ingress that references a Service decides whether ingress-nginx treats that Service as a canary:
  * https://github.com/kubernetes/ingress-nginx/issues/6230
  */
 const checkCanaryServiceInUse = (userRoute: UserRoute, { canaryService }: TargetWithServices): readonly Finding[] =>

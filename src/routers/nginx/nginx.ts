@@ -76,8 +76,8 @@ const WEIGHT_TOTAL_FOR_TENTHS = 1000;
 
 /**
  * The annotations that ingress-nginx reads from the canary Ingress to create the canary's upstream (controller.go,
- * createUpstreams). Forks also read the protocol. All other settings belong to the location, and come from the user's
- * Ingress.
+ * createUpstreams). `backend-protocol` is included because forks of ingress-nginx read it too. All other settings
+ * belong to the NGINX location, and come from the user's Ingress.
  */
 const UPSTREAM_ANNOTATIONS = ['load-balance', 'upstream-hash-by', 'service-upstream', 'backend-protocol'];
 
@@ -144,9 +144,9 @@ const readCanaryIngressWeight: SiblingRouteAdapter['read'] = (object) => {
 };
 
 /**
- * The canary Ingress names a TLS Secret that does not exist, which makes Traefik 3.5 and 3.6 skip it. Those versions
- * serve this class without canary support, so the canary would get all of the traffic or none. Controllers with canary
- * support ignore its certificate.
+ * The canary Ingress deliberately names a TLS Secret that does not exist, so that Traefik 3.5 and 3.6 skip it. Those
+ * versions serve ingress-nginx Ingresses but ignore canary annotations, so the canary would get all of the traffic or
+ * none. Controllers with canary support ignore a canary Ingress's certificate.
  *
  * Sources: Traefik's pkg/provider/kubernetes/ingress-nginx (3.6.24: kubernetes.go, loadCertificates; 3.7.9: build.go),
  * and ingress-nginx v1.15.1 (controller.go, createServers).
@@ -203,13 +203,15 @@ const listIngressPortsForService = (object: KubeObject, service: string): readon
   listIngressPathsToService(object, service).map(({ port }) => toCanonicalJson(port));
 
 /**
- * A canary attaches to the upstream, which all Ingress rules for the same Service port share (ingress-nginx,
- * controller.go, `mergeAlternativeBackends`; Traefik, pkg/provider/kubernetes/ingress-nginx/build.go).
+ * Returns true if the canary weight also applies to another Ingress. A canary attaches to stable's NGINX upstream,
+ * which all Ingress rules for the same Service port share (ingress-nginx, controller.go, `mergeAlternativeBackends`;
+ * Traefik, pkg/provider/kubernetes/ingress-nginx/build.go).
  */
 const sharesNginxUpstream: NonNullable<TrafficRouter['sharesSplit']> = (object, otherIngress, { name }) => {
   const ports = listIngressPortsForService(object, name);
   const otherPorts = listIngressPortsForService(otherIngress, name);
-  // An Ingress that reaches the same pods through another Service has no ports here, and does not share the split.
+  // `otherPorts` is empty if the other Ingress reaches the same pods through a different Service. The canary weight
+  // does not apply to such an Ingress.
   return (
     readIngressClass(object) === readIngressClass(otherIngress) &&
     otherPorts.length > 0 &&

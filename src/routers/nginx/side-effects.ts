@@ -71,8 +71,9 @@ const checkCookieAffinity = (userRoute: UserRoute, ingresses: readonly KubeObjec
 };
 
 /**
- * The oldest Ingress decides how the upstream hashes, and cookie affinity takes precedence (lua/balancer.lua,
- * get_implementation). An upstream that hashes by subsets ignores canaries and weights that are set after its creation
+ * Reports the effects of `upstream-hash-by` on a canary. Among the Ingresses for a Service, the oldest one's annotation
+ * applies, unless any of them enables cookie affinity (lua/balancer.lua, get_implementation). With
+ * `upstream-hash-by-subset`, the upstream ignores canaries and weights that are set after its creation
  * (lua/balancer/chashsubset.lua, sync).
  */
 const checkUpstreamHashing = (userRoute: UserRoute, ingresses: readonly KubeObject[]): readonly Finding[] => {
@@ -121,8 +122,9 @@ const checkCustomErrorPages = (userRoute: UserRoute, ingresses: readonly KubeObj
 };
 
 /**
- * `$service_name` holds stable's name even in requests to the canary (nginx.tmpl). Istio and Linkerd's ingress mode
- * route by that name if a header carries it.
+ * Reports annotations that put stable's Service name into a request header. Istio and Linkerd's ingress mode route by
+ * that header, so the canary would get no traffic. NGINX's `$service_name` holds stable's name even in requests to the
+ * canary (nginx.tmpl).
  */
 const checkMeshDestinationHeaders = (
   userRoute: UserRoute,

@@ -13,8 +13,8 @@ import {
 } from './route-priority.ts';
 
 /**
- * Matches the annotations that request a certificate for each Ingress. The preview Ingress does not copy them, nor the
- * weights and custom routes.
+ * Matches cert-manager's annotations, which request a certificate for each Ingress that has them. They are not copied
+ * to the preview Ingress, and neither are Skipper's annotations for weights and custom routes.
  */
 const CERT_MANAGER_ANNOTATIONS = /^(acme\.)?cert-manager\.io\/|^kubernetes\.io\/tls-acme$/;
 

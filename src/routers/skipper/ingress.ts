@@ -106,8 +106,8 @@ const dedupeOperations = (operations: readonly PatchOperation[]): readonly Patch
 ];
 
 /**
- * Merges the changes of all paths into one patch, because the paths share their list indexes and one weights
- * annotation. Restoring the annotation's whole text overrides changes to single weights.
+ * Merges the changes for all paths of a Skipper Ingress into one patch, because the paths share lists and one weights
+ * annotation. If an operation replaces the annotation's whole text, changes to single weights in it are dropped.
  */
 const mergeSkipperIngressOperations = (
   object: KubeObject,

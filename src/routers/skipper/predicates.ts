@@ -14,8 +14,8 @@ export const hasTrafficPredicate = (predicates: string): boolean => /(^|&&)\s*Tr
 const MAX_ESKIP_LENGTH = 10_000;
 const STRING_LITERALS = /"(?:\\.|[^"\\])*"|`[^`]*`/g;
 /**
- * Skipper predicates that do not count towards a route's priority. They are matched before priorities apply, or have no
- * weight.
+ * Skipper predicates that do not count towards a route's priority. Skipper either matches them before it ranks routes,
+ * or gives them no weight in the ranking.
  */
 const UNCOUNTED_PREDICATES = ['Path', 'PathSubtree', 'TrafficSegment'];
 

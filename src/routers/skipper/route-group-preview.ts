@@ -33,8 +33,8 @@ import {
 import { parseRouteGroupRouteRank, wouldCanaryOutrankRoute } from './route-priority.ts';
 
 /**
- * A RouteGroup without routes has an implicit catch-all route, which must be written out when preview routes are added.
- * The empty lists mark it as added by the rollout.
+ * A RouteGroup without `routes` has an implicit catch-all route, which must be made explicit when preview routes are
+ * added. Its empty lists have no effect, and let cleanup recognise that the rollout added it.
  */
 const CATCH_ALL_ROUTE = { filters: [], methods: [], predicates: [] } as const;
 const isAddedCatchAllRoute = (route: RouteGroupRoute): boolean =>
@@ -78,7 +78,10 @@ const buildPreviewRoute = ({ route, stableBackend, backendCount }: ResolvedRoute
     backends: [{ backendName: toPreviewBackendName(stableBackend ?? '') }],
   });
 
-/** Finds a route to another Service that takes precedence over this route, but not over its preview copy. */
+/**
+ * Finds a RouteGroup route to another Service that would lose requests to the preview, because it outranks stable's
+ * route but not the preview's copy of it.
+ */
 const findRouteOutrankedByPreview = (
   resolvedRoutes: readonly ResolvedRoute[],
   { route, index, backendCount }: ResolvedRoute,
@@ -95,8 +98,8 @@ const findRouteOutrankedByPreview = (
 };
 
 /**
- * Represents all routes added for the preview as one preview rule, so that cleanup removes `spec.routes` if the
- * RouteGroup did not have it.
+ * Groups all routes that the preview added to a RouteGroup into one `PreviewRule`. Cleanup can then remove
+ * `spec.routes` entirely if the RouteGroup did not have it.
  */
 const readPreviewRoutes = (object: KubeObject, previewNames: ReadonlySet<string>): PreviewRule | null => {
   const routes = listRouteGroupRoutes(object);

@@ -49,8 +49,8 @@ const buildRoutePriorityFinding = (
     `: ${otherLabel} has the same path as ${stableLabel} and too few extra predicates to keep its priority. Its requests could go to the canary`,
     `Add the predicate \`Weight(${backendCount})\` to ${otherLabel} to keep its priority.`,
   ),
-  // The finding can be allowed, because Skipper adds no predicates with
-  // `-kubernetes-backend-traffic-algorithm=traffic-segment-predicate`.
+  // Users can override this finding with `allow`, because it does not apply if Skipper runs with
+  // `-kubernetes-backend-traffic-algorithm=traffic-segment-predicate`. A split then leaves route priorities unchanged.
   allow: `${route.ref.kind}/${route.ref.name}`,
 });
 

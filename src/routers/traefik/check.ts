@@ -30,9 +30,9 @@ const createAllowableErrorFactory =
     createRouteFinding(rule, route, `: ${text}`, advice, { allow: `${route.ref.kind}/${route.ref.name}` });
 
 /**
- * Without `allowEmptyServices`, Traefik returns 404 at every weight while no canary pod is ready (measured on 3.7.10).
- * That option is in Traefik's static configuration, in an unknown namespace, so this can only warn. `nativeLB` is not
- * affected, because it uses the Service's own address.
+ * Warns that without `allowEmptyServices`, Traefik returns 404 at every weight while no canary pod is ready (measured
+ * on 3.7.10). This is only a warning, because the option is in Traefik's static configuration, which pre-flight cannot
+ * locate. Backends with `nativeLB` are not affected, because Traefik then uses the Service's own address.
  */
 const checkAllowEmptyServices = (stableBackends: readonly Backend[], warn: FindingFactory): readonly Finding[] => {
   if (stableBackends.map(getTraefikServiceEntry).every(({ nativeLB }) => nativeLB === true)) return [];
@@ -102,7 +102,10 @@ const buildVersionAffinityFinding = (canaryService: string, warn: FindingFactory
     `A rollback removes the backend ${canaryService} immediately, which returns its users to stable.`,
   );
 
-/** A TraefikService's checks only warn, because earlier releases of this action accepted these settings. */
+/**
+ * Checks a TraefikService for settings that affect a traffic split. All findings are warnings, because earlier releases
+ * of this action accepted these settings.
+ */
 export const checkTraefikService: NonNullable<RouteAdapter['check']> = (route, serviceNames, isRolloutStarted) => {
   const { canaryService } = serviceNames;
   if (isRolloutStarted || canaryService === null) return [];
@@ -112,7 +115,8 @@ export const checkTraefikService: NonNullable<RouteAdapter['check']> = (route, s
   for (const rule of route.rules.filter(hasStableBackend)) {
     const stableBackends = listBackendsByRole(rule, 'stable');
     findings.push(...checkAllowEmptyServices(stableBackends, warn));
-    // With `sticky: true`, the rollout's own cookie pins users to a version.
+    // Traefik's own session affinity is not checked with `sticky: true`, because the rollout then pins users to a
+    // version with its own cookie.
     if (serviceNames.sticky === undefined) {
       if (hasVersionCookie) findings.push(buildVersionAffinityFinding(canaryService, warn));
       else findings.push(...checkPodAffinity(rule, stableBackends, warn));
@@ -159,8 +163,8 @@ const checkConflictingServiceSettings = (route: WeightedRoute, report: FindingFa
 };
 
 /**
- * Rejects IngressRoute settings whose side effects stable's users would notice. Unlike for TraefikServices, no earlier
- * release accepted them.
+ * Rejects IngressRoute settings under which a traffic split would have side effects for stable's users. For a
+ * TraefikService such settings are only warnings, because earlier releases of this action accepted them there.
  */
 export const checkIngressRoute: NonNullable<RouteAdapter['check']> = (route, { canaryService }, isRolloutStarted) => {
   const reject = createAllowableErrorFactory(route);

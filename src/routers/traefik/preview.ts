@@ -84,8 +84,8 @@ const findPriorityTieIndex = (
 const buildPreviewRoute = (route: IngressRouteRule, service: string, cohort: Cohort): IngressRouteRule => ({
   ...route,
   match: `(${route.match ?? ''}) && ${formatCohortMatcher(cohort, route.syntax)}`,
-  // The priority is explicit, because the default (the rule's length) could outrank longer paths that route to other
-  // Services.
+  // The preview route gets an explicit priority just above the original route's. Traefik's default is the length of
+  // `match`, so the added condition could make the preview outrank longer paths that route to other Services.
   priority: getEffectiveRoutePriority(route) + 1,
   services: listActiveBackendsForService(route, service).map(({ weight: _weight, sticky: _sticky, ...entry }) => entry),
 });

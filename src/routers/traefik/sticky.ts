@@ -34,9 +34,10 @@ const restoreStickyConfig = (route: StickyRoute): readonly PatchOperation[] => {
 };
 
 /**
- * Traefik's cookie value is a hash of namespace, Service and port (sticky.go, AddHandler), so it is the same in every
- * rollout. The rollout therefore uses its own cookie name, even if the user has one. The name includes the port, so
- * that TraefikServices for different ports do not overwrite each other's cookie.
+ * Builds the operations that set a TraefikService's sticky cookie. The rollout uses its own cookie name, even if the
+ * user has one. The cookie's value is a hash of namespace, Service and port (sticky.go, AddHandler), so under a fixed
+ * name, a cookie from an earlier rollout would still be valid. The name includes the port, so that TraefikServices for
+ * different ports do not overwrite each other's cookie.
  */
 const buildStickyCookieOperations = (route: StickyRoute, stable: Backend | undefined): readonly PatchOperation[] => {
   const { name, maxAge } = route.cookie;

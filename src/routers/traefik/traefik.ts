@@ -91,7 +91,10 @@ const hasActiveStableBackend = (
   );
 };
 
-/** The saved `form` of a rule whose only service has weight 0, so that this weight can be restored. */
+/**
+ * Marks, in the saved state, a Traefik rule whose only service originally had weight 0, so that cleanup can restore
+ * that weight.
+ */
 const ALONE_WITH_ZERO = 'alone with a weight of 0';
 
 /**

@@ -75,8 +75,8 @@ const listRequestedImages = ({ images, manifest }: Pick<Spec, 'images' | 'manife
 };
 
 /**
- * Repeats the warning about a suspect image name as a finding. Config validation only logs it, but a plan must show it
- * in its report and its first line.
+ * Reports image names that look like a mistake. Config validation only logs a warning for them, so this repeats it as a
+ * finding, which `command: plan` shows in its report and in the report's first line.
  */
 export const checkSuspectImageNames = (spec: Pick<Spec, 'images' | 'manifest'>): readonly Finding[] => {
   const findings: Finding[] = [];

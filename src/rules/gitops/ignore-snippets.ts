@@ -5,8 +5,8 @@ import { getApiGroup, type ObjectRef } from '../../kube/objects/objects.ts';
 import type { ManagingTool } from '../../kube/objects/owner.ts';
 
 /**
- * A segment of a router's field path, from which the GitOps ignore snippets are built. Its text comes from object names
- * and labels that Kubernetes has validated.
+ * One segment of a field path that the rollout writes, such as `spec` or `[checkout]`. The GitOps ignore snippets are
+ * built from these segments. Their text comes from object names and labels that Kubernetes has validated.
  */
 type FieldPathToken = { readonly kind: 'field' | 'entries' | 'entry'; readonly text: string };
 
@@ -94,7 +94,8 @@ const formatOwnerMetadataYaml = ({ name, namespace }: ManagingTool): readonly st
 };
 
 /**
- * With RespectIgnoreDifferences, an Argo CD sync keeps a custom resource's whole list as it is in the cluster:
+ * A note for the Argo CD snippet. With RespectIgnoreDifferences, a sync leaves a custom resource's whole list unchanged
+ * if a field in it is ignored, so later edits to that list in git are not applied:
  * https://github.com/argoproj/argo-cd/issues/17694
  */
 const ARGO_CD_NOTE = ['# While this is set, a sync does not update these lists. Remove it to change them in git.'];

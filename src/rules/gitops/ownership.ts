@@ -54,7 +54,10 @@ const findFieldOwner = (cache: ObjectCache, ref: ObjectRef, paths: readonly Fiel
 
 // --- Ownership of the stable workload ---
 
-/** Describes when each GitOps tool reverts a change. The object does not show the tool's exact settings. */
+/**
+ * Describes when each GitOps tool reverts a change. The texts cover several configurations, because a managed object
+ * does not show the tool's exact settings.
+ */
 const REVERT_TIMING_BY_TOOL: Readonly<Record<Exclude<ManagingTool['tool'], 'helm'>, string>> = {
   'argo-cd': 'at its next sync, or within seconds if self-heal is enabled',
   kustomization: 'at its next reconciliation',
@@ -96,7 +99,8 @@ const isGarbageCollectionOnlyOwner = (owner: OwnerReference): boolean =>
  * checks run.
  */
 const checkOwnerReferences = ({ cache, spec, target }: CheckContext, report: ReportFinding): void => {
-  // An object without `rejectionAdvice` only gets a warning.
+  // Reports an object's owner references that lack `controller: true`. If `rejectionAdvice` is null, they are only
+  // warnings.
   const checkOwnersOf = (ref: ObjectRef, effect: string, rejectionAdvice: string | null): void => {
     const where = formatObjectRef(ref);
     for (const owner of getCachedObject(cache, ref)?.metadata.ownerReferences ?? []) {
@@ -160,7 +164,10 @@ const checkStableOwnership = (context: CheckContext, report: ReportFinding): voi
 const describeHelmOwnership = (owner: ManagingTool): string =>
   `it is managed by ${describeManagingTool(owner)}. After a promotion, the next \`helm upgrade\` restores the old version.`;
 
-/** The Helm warning is also shown after a rollback, so its advice does not name the new tag. */
+/**
+ * The advice for a Helm-managed workload. It does not name the new image tag, because it is also shown after a
+ * rollback, when that tag was rejected.
+ */
 const HELM_ADVICE =
   "Update the chart's values (often `image.tag`) in a step that runs only after a promotion (docs/guides/gitops.md).";
 

@@ -22,8 +22,8 @@ export type LabelTest = Pick<LabelMatcher, 'text' | 'label' | 'matches'>;
  */
 export interface SeriesIndex {
   /**
-   * Returns when any series satisfied these matchers. `past` means recently. `unknown` means not at present, with no
-   * history available.
+   * Reports whether any series satisfies these matchers now or did so recently (`past`). `unknown` means that none does
+   * now, and that no history is available.
    */
   has(metric: string, matchers: readonly LabelTest[]): Promise<SeriesPresence>;
   /** Returns the labels of some series that satisfy the matchers, each with one example value. */
@@ -83,8 +83,8 @@ export const checkEmptySelector = async (
     siblings.flatMap((other) => listMatchersRequiringLabel(other).map(({ label }) => label)),
   );
   const newLabelMatchers = requiredMatchers.filter(({ label }) => !siblingLabels.has(label));
-  // Matchers that the other selectors share identify the workload. They are left out, because stable may have no such
-  // series yet.
+  // Matchers that also appear in the metric's other selectors only identify the workload. The search for matching
+  // series leaves them out and covers all workloads, because stable itself may not have had a failure yet.
   const otherMatchers = others.flatMap(({ matchers }) => matchers);
   const distinctMatchers = requiredMatchers.filter(
     (candidate) => !otherMatchers.some((other) => hasSameOperatorAndValue(candidate, other)),
@@ -122,8 +122,8 @@ export const checkEmptySelector = async (
       if (!hasSeriesExisted(labelPresence) || !distinctMatchers.includes(matcher)) return EMPTY_DIAGNOSIS;
       const valueDiagnosis = await checkUnknownLabelValue(seriesIndex, emptySelector, unmatched);
       if (others.length > 0) return valueDiagnosis;
-      // Without other selectors, a matcher may name pods or a Service that have had no failure yet, so only errors are
-      // kept.
+      // With no other selector to compare with, a matcher without series may simply name pods or a Service that have
+      // had no failure yet. Warnings about its value are therefore dropped, and only errors are kept.
       return { ...valueDiagnosis, findings: valueDiagnosis.findings.filter(isErrorFinding) };
     }),
   );
@@ -135,8 +135,8 @@ interface UnmatchedMatcher {
   readonly metric: string;
   readonly matcher: LabelMatcher;
   /**
-   * True if some series satisfy all the other matchers. Series of other apps prove little, because those apps may use
-   * different labels.
+   * True if the metric has series for stable, judging by its other selectors or by this selector's other matchers.
+   * Series of other apps prove little, because those apps may use different labels.
    */
   readonly hasStableSeries: boolean;
 }
@@ -144,8 +144,9 @@ interface UnmatchedMatcher {
 const hasSeriesExisted = (presence: SeriesPresence): boolean => presence === 'now' || presence === 'past';
 
 /**
- * Detects labels that only other apps use, so that stable's failures would never match. If other apps have the label on
- * successful requests too, stable's requests would already show it.
+ * Reports a matcher on a label that only other apps' series have, so that stable's failures would never match. This is
+ * checked only if the label also appears on successful requests. In that case stable's series would already have it if
+ * stable used it.
  */
 const checkLabelsOnlyOtherAppsUse = async (
   seriesIndex: SeriesIndex,
@@ -178,8 +179,8 @@ const checkLabelsOnlyOtherAppsUse = async (
           buildSelectorFinding('label', emptySelector, 'error', message, "Use a label that stable's series have."),
         ];
       }
-      // A wrong value is reported only if the correction is obvious, because stable's earlier pods may have had any
-      // value.
+      // A matcher value that none of stable's series has is reported only if there is an obvious correction. Stable's
+      // earlier pods may have had any value, so its absence alone proves little.
       for (const { values } of stableLabelData) {
         const prediction = predictFutureMatch(matcher, values);
         if (prediction.kind === 'never' && prediction.instead !== null)
@@ -192,8 +193,8 @@ const checkLabelsOnlyOtherAppsUse = async (
 };
 
 /**
- * Reports labels that no series has any more. If non-matching series had the label too, it was not specific to
- * failures, so current series should still have it.
+ * Reports a matcher on a label that series used to have, but none has now. A label that appears only on failures may
+ * just be absent at the moment. It is therefore reported only if series that did not match the matcher had it too.
  */
 const checkRemovedLabels = async (
   seriesIndex: SeriesIndex,

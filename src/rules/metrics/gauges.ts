@@ -9,8 +9,9 @@ const RATE_OPERATION = /(?:^|_)(?:i?rate|increase|i?delta|deriv|ratio|mean|avg)(
 const RATE_OPERATION_WITH_WINDOW = /(?:^|_)(?:i?rate|increase|i?delta|deriv|mean|avg)(?:\d+[smhdwy])+(?:_|$)/;
 
 /**
- * True if the name looks like a recorded rate. Recording rules are named `level:metric:operations`, so only a third
- * part reliably names the operation (https://prometheus.io/docs/practices/rules/). A recorded sum is still a counter.
+ * True if a metric's name looks like a rate from a recording rule. Such rules are named `level:metric:operations`
+ * (https://prometheus.io/docs/practices/rules/), so a name with only two parts counts only if it also has a time
+ * window, as in `rate5m`. A recorded sum does not count, because it is still a counter.
  */
 export const isRecordedRate = (name: string): boolean => {
   const parts = name.split(':');
@@ -44,8 +45,8 @@ export const checkGaugesUsedAsCounters = (
 };
 
 /**
- * A name that looks like a recorded rate is only a warning, because naming is a convention. Pre-flight rejects the
- * series if stable's history shows that they decrease.
+ * Warns if a selector that must select counters is named like a recorded rate. This is not an error, because the naming
+ * is only a convention. A separate pre-flight check rejects the series if stable's history shows that they decrease.
  */
 export const checkRecordedRatesUsedAsCounters = (query: CounterQuery): readonly Finding[] =>
   checkGaugesUsedAsCounters(query, (name) => (isRecordedRate(name) ? 'is named like a recorded rate' : null)).map(

@@ -25,7 +25,8 @@ export const checkMatcherExcludesFailures = (
   const matchers =
     parsedSelector.ok && stableSeries.length > 0 ? parsedSelector.value.matchers.filter(excludesServerErrors) : [];
   const problems = matchers.flatMap((matcher) => explainIneffectiveMatcher(matcher, stableSeries) ?? []);
-  // One effective matcher is enough, because a query may be written for apps that use either of two status labels.
+  // Nothing is reported if at least one matcher does exclude failures. A query may be written for apps that use either
+  // of two status labels, so its other matcher is expected to have no effect.
   if (problems.length < matchers.length) return [];
   return problems.map(({ text, why, advice }) =>
     createFinding(

@@ -30,9 +30,10 @@ export const checkThresholdAboveLastBucket = (
       `\`max: ${max}\` of ${formatQueryLocation(query)} can never be exceeded. The highest bucket of stable's histogram is ${maxQuantile}, so no quantile can be higher.`,
       `Check that the threshold uses the query's unit and is below ${maxQuantile}, or add buckets to the histogram.`,
       {
-        // If other metrics can fail the canary, this is only a warning, so that a working workflow is not rejected.
+        // An unreachable `max` is only a warning if other metrics can still fail the canary, so that a working workflow
+        // is not rejected.
         severity: isOnlyMetric ? 'error' : 'warning',
-        // The error can be allowed, because the new version may add higher buckets.
+        // Users can override this error with `allow`, because the new version may add higher histogram buckets.
         allow: METRIC_ALLOWANCES.unseen,
       },
     ),

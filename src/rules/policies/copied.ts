@@ -35,8 +35,9 @@ type ConsequenceDescriber = (
 ) => string;
 
 /**
- * Describes the effect of a NetworkPolicy that misses the canary. Traffic in a direction is unrestricted if no other
- * policy selects the canary, and otherwise limited to that policy's rules.
+ * Describes the effect of a NetworkPolicy that selects stable's pods but not the canary's. For each of ingress and
+ * egress, the canary is unrestricted if no other policy selects it, and otherwise limited to what the other policies
+ * allow.
  */
 const describeNetworkPolicyGap: ConsequenceDescriber = (policy, policies, { pods }, { deployment }) => {
   const canaryPolicies = policies.filter((other) => other !== policy && networkPolicySelectsPods(other, pods.canary));

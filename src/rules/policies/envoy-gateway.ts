@@ -103,7 +103,10 @@ const selectEffectivePolicies = (
     parents.flatMap((parent) => selectGatewayPolicies(policies, parent)),
   ]);
 
-/** Lists the route rules that point to stable and have no backend with filters. */
+/**
+ * Lists the route rules for stable whose backends Envoy Gateway puts into a single Envoy cluster, which it does if none
+ * of them has filters.
+ */
 const listRulesSharingEnvoyCluster = (spec: UnknownRecord, { service }: Target): readonly UnknownRecord[] =>
   asArray(spec['rules'])
     .map(asRecord)

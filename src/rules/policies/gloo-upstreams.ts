@@ -19,8 +19,8 @@ const GLOO_UPSTREAM = { apiVersion: 'gloo.solo.io/v1', kind: 'Upstream', plural:
 const UPSTREAM_CONFIG_ANNOTATION = 'gloo.solo.io/upstream_config';
 
 /**
- * Without these Upstream settings, the gateway cannot reach the pods. `useHttp2` is not included, because many HTTP/2
- * servers also accept HTTP/1.
+ * The Gloo Upstream settings that the canary needs too if stable has them, or the gateway cannot reach its pods.
+ * `useHttp2` is not included, because many HTTP/2 servers also accept HTTP/1.
  */
 const ESSENTIAL_UPSTREAM_FIELDS = ['sslConfig', 'httpProxyHostname', 'proxyProtocolVersion'];
 /**
@@ -68,7 +68,10 @@ const listStableUpstreamRefs = (
   return listRefs;
 };
 
-/** Upstreams are usually in Gloo's namespace, which the rollout's Role does not cover. See docs/routers/gloo.md. */
+/**
+ * Lists the reads of stable's Gloo Upstreams. RBAC often forbids them, because Upstreams are usually in Gloo's
+ * namespace, which the rollout's Role does not cover. See docs/routers/gloo.md.
+ */
 export const listGlooUpstreamReads = ({ cache, target }: CheckContext): readonly ListRef[] =>
   target.canaryService === null || getWorkloadKind(target).canary === 'borrowed'
     ? []

@@ -19,7 +19,7 @@ import { buildFencingTokenTest, buildUnchangedSpecTests, mergeOperationsIntoPatc
 export interface MirroredRule {
   /** The share of requests that is mirrored to the canary. Null if the rule has no mirror entry for the canary. */
   readonly share: BasisPoints | null;
-  /** JSON Patch tests that the canary's mirror entry has not moved. */
+  /** JSON Patch `test` operations that fail if the canary's mirror entry has moved within the route. */
   readonly identity: readonly PatchOperation[];
   /** Builds the operations that add the canary's mirror entry or change its share. */
   readonly setShare: (share: BasisPoints) => readonly PatchOperation[];
@@ -49,8 +49,8 @@ const buildMirrorUnsupportedFinding = (ref: ObjectRef, reason: string): Finding 
   );
 
 /**
- * Adds traffic mirroring to a router. Mirror entries are added at 0% from the start, so that any later run can find and
- * disable them.
+ * Adds traffic mirroring to a router. The route gets its mirror entries for the canary at the start of the rollout, at
+ * 0%, so that any later run can find and disable them.
  */
 export const withTrafficMirroring = (router: TrafficRouter, adapter: MirrorAdapter): TrafficRouter => {
   const listMirroredRoutes = (cache: ObjectCache, target: Target): readonly MirroredRoute[] => {
@@ -61,7 +61,10 @@ export const withTrafficMirroring = (router: TrafficRouter, adapter: MirrorAdapt
       rules: adapter.listRules(route.object, service, canaryService),
     }));
   };
-  /** Adds operations that set mirroring to 0%. A deferred rollback is sent later, so it also covers mirrors at 0%. */
+  /**
+   * Extends a rollback's patches to set mirroring to 0%. With `isDeferred`, mirrors that are already at 0% are
+   * included, because the watchdog sends that patch later, when they may be active.
+   */
   const addMirrorRollback = (
     weightRequests: readonly WriteRequest[],
     { cache, target, guard }: { readonly cache: ObjectCache; readonly target: Target; readonly guard: FencingGuard },

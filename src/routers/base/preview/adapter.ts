@@ -25,8 +25,8 @@ export interface PreviewRouteAdapter {
   /** Returns true if this adapter handles the route's kind and API group. */
   readonly handlesKind: (route: Pick<KubeObject, 'apiVersion' | 'kind'>) => boolean;
   /**
-   * Copies the rules that route to the Service, and adds the preview condition to each. The copy still routes to that
-   * Service.
+   * Builds the preview route by copying the user's rules that route to `service`, and adding the preview's header or
+   * cookie condition to each. The copied rules still route to `service`.
    */
   readonly copy: (object: KubeObject, service: string, cohort: Cohort) => Result<ManagedObjectContent, string>;
   readonly address?: FindPublicAddress;
@@ -48,11 +48,11 @@ export interface PreviewRouteAdapter {
 /** A preview rule that the rollout inserted into the user's route. */
 export interface PreviewRule {
   /**
-   * The Service that the preview rule currently routes to. Null if the rule only references a backend definition, which
-   * is listed as a separate preview rule.
+   * The Service that the preview rule currently routes to. Null if the rule names its Service only indirectly, such as
+   * through an NGINX upstream or an ALB action. That upstream or action is then listed as a `PreviewRule` of its own.
    */
   readonly service: string | null;
-  /** JSON Patch tests that the preview rule has not moved. */
+  /** JSON Patch `test` operations that fail if the preview rule has moved within the route. */
   readonly identity: readonly PatchOperation[];
   readonly pointAtService: (service: string) => readonly PatchOperation[];
   readonly remove: readonly PatchOperation[];
@@ -72,8 +72,8 @@ export interface PreviewRulesAdapter {
   ) => Result<readonly PatchOperation[], string>;
   readonly address?: FindPublicAddress;
   /**
-   * Set if the preview rules are written together with the canary backend, initially routing to stable. The proxy then
-   * knows their Service before it gets traffic.
+   * Set if the preview rules must be added early, together with the canary backend, and route to stable at first. The
+   * proxy then learns of the preview Service before any request is sent to it.
    */
   readonly isCreatedDisabled?: true;
   /**
@@ -85,7 +85,10 @@ export interface PreviewRulesAdapter {
   readonly listWrittenFields: (object: KubeObject, service: string) => readonly string[];
 }
 
-/** Builds the `ServiceNames` needed to read only a route's preview rules. */
+/**
+ * Builds a minimal `ServiceNames` with stable's Service and the preview Service, which is enough to find a route's
+ * preview rules.
+ */
 export const toPreviewServiceNames = ({ metadata }: KubeObject, service: string, preview: string): ServiceNames => ({
   namespace: metadata.namespace ?? '',
   service,
@@ -112,8 +115,8 @@ const countMatchConditions = (match: UnknownRecord, list: 'headers' | 'queryPara
   asArray(match[list]).length;
 
 /**
- * Returns true if `match` takes precedence over stable's match, but not over its preview copy, which has one more
- * header.
+ * Returns true if a preview would take requests away from another rule's `match`. That happens if `match` outranks
+ * stable's match, but not the preview's copy of stable's match, which has one more header.
  *
  * The Gateway API ranks matches by path, method, number of headers, number of query parameters, and then the older
  * route: https://gateway-api.sigs.k8s.io/reference/spec/#httprouterule

@@ -29,7 +29,10 @@ import type { FindPublicAddress } from './adapter.ts';
  */
 export interface PreviewFieldsAdapter {
   readonly open: (cohort: Cohort) => readonly RouteFieldValue[];
-  /** Returns field values that match no request. They can safely overwrite any current value. */
+  /**
+   * Returns the field values that turn the preview off by matching no request. They can safely overwrite any current
+   * value.
+   */
   readonly listClosedFields: (cohort: Cohort) => readonly RouteFieldValue[];
   readonly address?: FindPublicAddress;
   /** Explains why the router cannot match this cohort's header or cookie. Returns null if it can. */
@@ -40,8 +43,8 @@ const hasFieldValues = (object: KubeObject | null, fields: readonly RouteFieldVa
   object !== null && fields.every(([pointer, value]) => (getValueAtPointer(object, pointer) ?? null) === value);
 
 /**
- * Adds previews to a router that allows only one canary object for each route. The preview condition is set on that
- * object.
+ * Adds previews to a router that allows only one canary object for each route, such as ingress-nginx's canary Ingress.
+ * The preview's header or cookie condition is set on that object.
  */
 export const withPreviewFields = (router: TrafficRouter, adapter: PreviewFieldsAdapter): TrafficRouter => {
   const listCanaryCopies = (

@@ -110,8 +110,8 @@ export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAda
       const { service } = target;
       const previewService = findCohortService(target);
       if (!weightRequests.ok || previewService === null || service === null) return weightRequests;
-      // With `match`, the rules are removed. A rule that sent the cohort to stable would exclude those users from the
-      // weighted split.
+      // When routing by the `match` input ends, its rules are removed instead of being pointed at stable. Otherwise the
+      // matching users would be excluded from the weighted split.
       if (desiredTraffic.cohort === null && hasMatchCohort(target))
         return ok(addPreviewRuleRemoval(weightRequests.value, cache, target, guard));
       const cohort =

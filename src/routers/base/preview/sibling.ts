@@ -61,8 +61,8 @@ const findPreviewAdapter = (adapters: readonly PreviewRouteAdapter[], ref: Objec
   adapters.find(({ handlesKind }) => handlesKind(ref)) ?? null;
 
 /**
- * Pairs each route with its preview route. A preview that shares the canary's pods has no route of its own, so the list
- * is then empty.
+ * Pairs each of the user's routes with its preview route. Returns an empty list if the rollout needs no preview routes,
+ * as when the preview uses the canary's own pods.
  */
 const listPreviewPairs = (
   adapters: readonly PreviewRouteAdapter[],
@@ -124,8 +124,8 @@ const buildRetargetPreviewPatch = (
   ]);
 
 /**
- * Points the preview route at the new version. A missing route is first created pointing at stable, because a create
- * cannot test the fencing token, and a delayed one must not expose the canary.
+ * Points the preview route at the new version. If the route is missing, it is first created pointing at stable. A
+ * create request cannot test the fencing token, so one that arrives late must not be able to expose the new version.
  */
 const planPreviewRoute = (
   pair: PreviewPair,
@@ -259,8 +259,8 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
       const { service } = target;
       const previewService = findCohortService(target);
       if (!weightRequests.ok || previewService === null || service === null) return weightRequests;
-      // With `match`, the preview route is deleted. A route that sent the cohort to stable would exclude those users
-      // from the weighted split.
+      // When routing by the `match` input ends, its route is deleted instead of being pointed at stable. Otherwise the
+      // matching users would be excluded from the weighted split.
       if (desiredTraffic.cohort === null && hasMatchCohort(target))
         return ok([...planPreviewRemoval(cache, target, guard), ...weightRequests.value]);
       if (desiredTraffic.cohort === null) {

@@ -13,7 +13,10 @@ export type TargetWithServices = Target & { readonly service: string; readonly c
 export interface RouteLocation {
   /** The location's name in messages, such as `checkout.example/`. */
   readonly text: string;
-  /** A key that is the same for a location in the user's route and in its canary copy. */
+  /**
+   * A key that identifies a host and path, so that it can be matched between the user's route and the canary's copy of
+   * that route.
+   */
   readonly signature: string;
 }
 
@@ -71,33 +74,33 @@ export interface SiblingRouteAdapter {
   /** Lists the names of all the object's backends, for messages. */
   readonly listBackends: (object: KubeObject) => readonly string[];
   /**
-   * Returns true if the object routes to the Service in any way, including as a default or unweighted backend. If it
-   * returns null, the object's list of locations decides.
+   * Returns true if the route object sends traffic to the Service in any way, including as a default or unweighted
+   * backend. Returns null to leave the decision to `findLocations`.
    */
   readonly routesToService: (object: KubeObject, service: ServiceHost) => boolean | null;
   /** Builds the canary's copy of the route, without a weight. */
   readonly copy: (object: KubeObject, target: TargetWithServices) => ManagedObjectContent;
   /**
-   * Lists the fields, other than its locations, that the copy must share with the user's route. The API server may fill
-   * in defaults for absent ones.
+   * Lists the fields, such as the ingress class, that must be equal in the user's route and the canary's copy of it.
+   * Hosts and paths are not included. The API server may fill in defaults for absent fields.
    */
   readonly sharedFields: (object: KubeObject) => readonly SharedRouteField[];
   /** The JSON Pointer to the weight in the canary copy. */
   readonly weightAt: string;
-  /** The weight value that sends the canary no traffic, whatever the copy's other fields are. */
+  /** The weight value that sends the canary no traffic, whatever else the canary's copy of the route contains. */
   readonly zeroWeight: Json;
   /** Lists the field values that give the canary this share of traffic, with the weight last. */
   readonly write: (share: BasisPoints) => readonly RouteFieldValue[];
   /**
-   * Reads the canary's share of traffic from a copy. Returns null if the copy has no weight that this rollout could
-   * have set.
+   * Reads the canary's share of traffic from the canary's copy of a route. Returns null if the copy has no weight that
+   * this rollout could have set.
    */
   readonly read: (object: KubeObject) => BasisPoints | null;
   /** The path of the weight field, as shown in plans and messages. */
   readonly field: string;
   /**
-   * Returns this kind's findings, in addition to those for all routes. It runs before the first write and again during
-   * the rollout.
+   * Runs the checks that are specific to this route kind, in addition to those for all routes. Called before the first
+   * write and again during the rollout.
    */
   readonly check: (userRoute: UserRoute, target: TargetWithServices, isRolloutStarted: boolean) => readonly Finding[];
 }

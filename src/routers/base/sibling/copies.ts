@@ -97,7 +97,8 @@ export const listSiblingPairs = (
 };
 
 /**
- * Lists the pairs whose canary copy belongs to this rollout. Any other object with the copy's name is never written.
+ * Lists the user's routes, each paired with the canary's copy of it, if this rollout created that copy. An unrelated
+ * object that happens to have the copy's name is left out, so that it is never written.
  */
 export const listOwnedSiblingPairs = (
   cache: ObjectCache,
@@ -197,8 +198,8 @@ export const describeOutsideRouteEdit = (
 };
 
 /**
- * Lists the locations that route to stable and were added during the rollout, so that the canary copy does not have
- * them.
+ * Lists the hosts and paths to stable that were added to the user's route during the rollout. The canary's copy of the
+ * route does not have them.
  */
 export const listAddedRouteLocations = (
   { ref, userRoute }: SiblingPair,
@@ -229,8 +230,8 @@ const buildCurrentValueTest = (copy: KubeObject, pointer: string): PatchOperatio
 };
 
 /**
- * Builds JSON Patch tests that the canary copy still shares the controller-selecting fields of the user's route.
- * Otherwise an unknown controller could apply its weight.
+ * Builds JSON Patch tests that the canary's copy of a route still selects the same controller as the user's route, for
+ * example by ingress class. Otherwise an unknown controller could apply the copy's weight.
  */
 const buildSharedFieldTests = (
   userRoute: KubeObject | null,
@@ -242,8 +243,11 @@ const buildSharedFieldTests = (
     : adapter.sharedFields(userRoute).map(({ pointer, value }) => buildTestOperation(pointer, value));
 
 /**
- * Creates the canary copy, always with weight 0. A create cannot test the fencing token, so a delayed one must not
- * shift traffic. After the point of no return, the user's route has no rollback token, so the copy gets none either.
+ * Creates the canary's copy of a route, always with weight 0. A create request cannot test the fencing token, so one
+ * that arrives late must not be able to shift traffic.
+ *
+ * The copy gets the fencing token that permits a rollback only if the user's route still has it. That token is removed
+ * at the point of no return.
  */
 const buildCreateCopyRequest = (
   pair: SiblingPair,

@@ -60,7 +60,8 @@ const listSiblingRouterPermissions = ({ kind, readsSiblings }: SiblingRouteAdapt
 const buildSiblingRouterCapabilities = ({ adapter, settleMs }: SiblingRouterDefinition): RouterCapabilities => ({
   unit: 'requests',
   granularity: 10_000 / adapter.parts,
-  // The status of these kinds does not confirm that the data plane has applied a weight.
+  // A weight can only be confirmed as written (V0). For route kinds that split through a second object, the status does
+  // not show whether the proxies have applied it.
   rung: 'V0',
   settleMs,
   zeroWeightEntry: true,
@@ -97,7 +98,10 @@ const describeUnsupportedTraffic = (
 
 const NO_SERVICE_REASON = 'it needs a Service that selects the stable pods';
 
-/** Reads the canary weight that all copies share. Fails with a message that names two copies if they disagree. */
+/**
+ * Reads the canary weight from the canary's copies of all routes, which must agree. Fails with a message that names two
+ * copies if they disagree.
+ */
 const readCommonCanaryWeight = (
   pairs: readonly SiblingPair[],
   adapter: SiblingRouteAdapter,
@@ -177,7 +181,8 @@ export const createSiblingRouter = (definition: SiblingRouterDefinition): Traffi
       if (unsupportedReason !== null) return problem(unsupportedReason);
       const requests: WriteRequest[] = [];
       for (const pair of listSiblingPairs(cache, target, adapter)) {
-        // Outside edits are ignored at weight 0, because the canary then gets no traffic whatever the routes contain.
+        // Outside edits to the routes do not block a change to weight 0, because the canary then gets no traffic
+        // whatever the routes contain.
         const edit =
           desiredTraffic.canary === 0 ? null : describeOutsideRouteEdit(pair, targetWithServices, adapter, original);
         if (edit !== null) return problem(edit);

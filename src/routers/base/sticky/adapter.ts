@@ -25,8 +25,8 @@ export interface StickyAdapter {
   /** Checks that the route supports sticky sessions, before the first write. */
   readonly check: (route: StickyRoute) => readonly Finding[];
   /**
-   * Returns the route without the added cookie rules, for the code that sets weights. All other rules keep their
-   * indexes.
+   * Returns the route without the rules that were added to match the sticky session cookie, so that the code that sets
+   * weights does not see them. All other rules keep their indexes.
    */
   readonly hide?: (route: StickyRoute) => KubeObject;
   /** Returns the user's original value of a field that `write` replaces. */
@@ -41,8 +41,8 @@ export interface StickyAdapter {
    */
   readonly write: (route: StickyRoute, shouldPin: boolean) => readonly PatchOperation[];
   /**
-   * Builds the operations that unpin clients from the canary in a rollback. They stay valid after any later `write`,
-   * and test the positions that they rely on.
+   * Builds the operations that unpin clients from the canary in a rollback. The operations must stay valid after any
+   * later `write`, and must test the list positions that they rely on.
    */
   readonly release: (route: StickyRoute) => readonly PatchOperation[];
   /** Builds the operations that remove all sticky session settings that `write` added. */
@@ -51,7 +51,7 @@ export interface StickyAdapter {
   readonly listWrittenFields: (route: StickyRoute) => readonly string[];
 }
 
-/** Reports a route that does not support sticky sessions. `reason` is a clause. */
+/** Reports a route that does not support sticky sessions. `reason` completes the message after a colon. */
 export const buildStickyUnsupportedFinding = (
   route: Pick<StickyRoute, 'ref'>,
   reason: string,

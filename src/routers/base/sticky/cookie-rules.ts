@@ -4,9 +4,9 @@
 // for the canary alone is not enough: clients without one would be reassigned on each request, until all are on the
 // canary (fluxcd/flagger#1647).
 //
-// The cookie rules exist from the first canary backend to the end of the rollout. While they are not needed, they match
-// a value that no client has. Rule indexes therefore never move, and the watchdog's patch, which is built before the
-// first weight, stays valid.
+// The rules that match the sticky session cookie stay in the route from the first canary backend to the end of the
+// rollout. While they are not needed, they match a value that no client has. Rule indexes therefore never move, and the
+// watchdog's rollback patch, which is built before the first weight, stays valid.
 import type { Finding } from '../../../findings/finding.ts';
 import { buildAddOperation, buildRemoveOperation, type PatchOperation } from '../../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
@@ -27,14 +27,17 @@ export interface SourceRule {
 /** Describes how one route kind writes the rules that route by the sticky session cookie. Its functions are pure. */
 export interface CookieRuleFormat {
   readonly kinds: string;
-  /** The field of `spec` that lists the rules. `matches` is the field of a rule that lists its matches. */
+  /**
+   * The name of the field in `spec` that lists the route's rules. The next member, `matches`, names the field that
+   * lists a rule's matches.
+   */
   readonly list: string;
   readonly matches: string;
   /** The field of a backend that holds its response headers. */
   readonly headers: string;
   /**
-   * Where the cookie rules are inserted: directly before their source rule if the first match wins, and otherwise at
-   * the end.
+   * Where the rules that match the sticky session cookie are inserted. They go directly before the rule that they copy
+   * if the router uses the first match, and otherwise at the end.
    */
   readonly position: 'before' | 'end';
   readonly rules: RouteAdapter['parseRules'];
@@ -45,10 +48,13 @@ export interface CookieRuleFormat {
    * if the field would be empty.
    */
   readonly withCookie: (headers: unknown, setCookie: string | null) => unknown;
-  /** Returns true if the cookie rules must also set the cookie. */
+  /**
+   * Returns true if the rules that match the sticky session cookie must also set it in their responses, as Traefik
+   * requires.
+   */
   readonly repeatsCookie?: (route: StickyRoute) => boolean;
   readonly check: (route: StickyRoute, sources: readonly SourceRule[]) => readonly Finding[];
-  /** Returns the field path of the cookie rules, for display in a plan. */
+  /** Returns the field path of the rules that match the sticky session cookie, for display in a plan. */
   readonly formatFieldPath: (route: StickyRoute) => string;
   /** Returns the field path of a rule's backend, for display in a plan. */
   readonly backendField: (rule: RouteRule, backend: Backend) => string;
@@ -88,8 +94,8 @@ const listCookieRules = (format: CookieRuleFormat, route: StickyRoute): readonly
 };
 
 /**
- * Hides the cookie rules by replacing them with empty rules, so that other rules keep their indexes. Those at the end
- * of the list are dropped.
+ * Hides the rules that match the sticky session cookie by replacing them with empty rules, so that other rules keep
+ * their indexes. Such rules at the end of the list are dropped instead.
  */
 const withoutCookieRules = (format: CookieRuleFormat, route: StickyRoute): KubeObject => {
   const cookieRuleIndexes = new Set(listCookieRules(format, route).map(({ index }) => index));
@@ -177,7 +183,10 @@ const buildCookieRules = (
 
 type IndexedRule = readonly [index: number, rule: Json];
 
-/** Builds the cookie rules with their final indexes, in ascending order. */
+/**
+ * Builds the rules that match the sticky session cookie, each with the index that it will have in the route, in
+ * ascending order.
+ */
 const buildIndexedCookieRules = (
   format: CookieRuleFormat,
   route: StickyRoute,
@@ -259,7 +268,8 @@ const checkRuleSupportsStickiness = (
     toCanonicalJson(value ?? null)
       .toLowerCase()
       .includes(`"${header}"`);
-  // A third backend would set no cookie, so its clients would gradually move to the backends that do.
+  // Sticky sessions need stable to be the rule's only active backend. Any other backend would set no cookie, so its
+  // clients would be reassigned on each request until stable or the canary pinned them.
   if (
     listBackendsByRole(rule, 'stable').length > 1 ||
     listBackendsByRole(rule, 'foreign').some(({ weight }) => weight > 0)

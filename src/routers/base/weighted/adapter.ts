@@ -31,7 +31,7 @@ export interface Backend {
   readonly key: string;
   /** A key that is equal for a stable backend and its canary copy. It is usually the port. */
   readonly pair: string;
-  /** JSON Patch tests that the backend's entry has not moved. */
+  /** JSON Patch `test` operations that fail if the backend's entry has moved within its list. */
   readonly identity: readonly PatchOperation[];
   readonly fields: UnknownRecord;
 }
@@ -73,9 +73,9 @@ export interface RuleRecord {
   readonly text: string;
   readonly signature: string;
   /**
-   * The factor by which all of the rule's weights are multiplied during the rollout, so that any split of stable's
-   * weight gives integers. Null if no other backend gets traffic, in which case stable and the canary share 100 or
-   * 1000.
+   * The factor by which all of the rule's weights are multiplied during the rollout, so that stable's weight can be
+   * split with the canary in whole numbers. Null if no other backend gets traffic, in which case the weights of stable
+   * and the canary add up to 100 or 1000.
    */
   readonly factor: number | null;
   /** The original weights of stable's backends, in order. `pair` is null if the saved state does not have it. */
@@ -106,8 +106,8 @@ export interface RelativeLimits extends BackendCountLimit {
      */
     readonly parts: 100 | 1000;
     /**
-     * The fallback number of parts for a rule whose weights would exceed `largest` when scaled for `parts`. If unset,
-     * such a rule is rejected.
+     * If set, a rule falls back to whole percentages (100 parts) when finer steps would need weights above `largest`.
+     * If unset, such a rule is rejected.
      */
     readonly coarser?: 100;
   };
@@ -137,7 +137,10 @@ export type WeightLimits = RelativeLimits | SumLimits;
 export interface RouteAdapter {
   readonly kind: SupportedRouteKind;
   readonly limits: WeightLimits;
-  /** Overrides `limits` if the route's status or class identifies a specific implementation. */
+  /**
+   * Returns the weight limits of the controller that serves this route, as identified by the route's status or class.
+   * They replace `limits`.
+   */
   readonly detectLimits?: (object: KubeObject) => WeightLimits;
   /** True if a canary backend stays in the route at weight 0. Otherwise setting weight 0 removes it. */
   readonly zeroWeightEntry: boolean;
@@ -152,8 +155,9 @@ export interface RouteAdapter {
    */
   readonly handlesObject?: (object: KubeObject) => boolean;
   /**
-   * Returns whether the object routes to stable outside its weighted rules. Unset if the kind cannot do that. If it
-   * returns null, a route that cannot be parsed is assumed to route to every Service that it names.
+   * Returns whether the route object sends traffic to stable in some way other than its weighted rules. Unset if the
+   * kind cannot do that. Null means unknown: a route that cannot be parsed is then assumed to route to every Service
+   * that it names.
    */
   readonly routesOutsideRules?: (object: KubeObject, serviceNames: ServiceNames) => boolean | null;
   /**
@@ -175,8 +179,8 @@ export interface RouteAdapter {
    */
   readonly restoreForm?: (rule: RouteRule, record: RuleRecord, object: KubeObject) => readonly PatchOperation[] | null;
   /**
-   * True if a backend without a weight gets no traffic when the rule has other backends. Restoring the route then keeps
-   * explicit weights if backends were added.
+   * True if a backend without a weight gets no traffic when the rule has other backends. If a backend was added during
+   * the rollout, cleanup then keeps stable's explicit weight, because omitting it again would cut off stable's traffic.
    */
   readonly noneIfAbsent?: boolean;
   /**
@@ -208,13 +212,13 @@ export interface RouteAdapter {
     shouldTestOldText: boolean,
   ) => readonly PatchOperation[];
   /**
-   * Returns this kind's findings, in addition to those for all routes. It runs before the first write and again during
-   * the rollout.
+   * Runs the checks that are specific to this route kind, in addition to those for all routes. Called before the first
+   * write and again during the rollout.
    */
   readonly check?: (route: WeightedRoute, serviceNames: ServiceNames, isRolloutStarted: boolean) => readonly Finding[];
   /**
-   * Reads the controller's status for the route. Returns null if the route is accepted or has no status. A `reached`
-   * result sets a lower verification level than the router's default.
+   * Reads the controller's status for the route. Returns null if the route is accepted or has no status. Returns
+   * `reached` with a lower verification level if the status proves less about the weight than is usual for this router.
    */
   readonly readStatus?: (route: WeightedRoute) => Verification | null;
   /** Lists the paths of the fields that the rollout writes in a rule, for display in a plan. */

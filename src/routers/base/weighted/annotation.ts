@@ -90,8 +90,9 @@ export const buildRestoreAnnotationOperations = (
 };
 
 /**
- * Folds the operations on `/decoded` into one change of the annotation's text. Annotations do not bump the generation,
- * so the patch tests the old text instead. That test is skipped for a rollback patch that is sent much later.
+ * Converts JSON Patch operations on an annotation's parsed JSON (paths under `/decoded`) into one write of the
+ * annotation's text. Annotation changes do not bump the generation, so the patch detects concurrent edits by testing
+ * the old text. That test is left out of a rollback patch that is sent much later.
  */
 export const encodeAnnotationOperations = (
   object: KubeObject,

@@ -103,8 +103,9 @@ const checkRuleCanBeSplit = (
 const sumWeights = (backends: RouteRule['backends']): number => backends.reduce((sum, { weight }) => sum + weight, 0);
 
 /**
- * Reports a canary backend that is already in the route, even at weight 0. Cleanup identifies the canary backend by its
- * Service alone and would remove it. The chart that defines it could also reset it to 0 in the middle of a step.
+ * Reports a route that already has a backend for the canary Service before the rollout, even at weight 0. Cleanup could
+ * not distinguish that backend from the rollout's own, and would remove it. The chart that defines it could also reset
+ * its weight to 0 in the middle of a step.
  */
 const buildCanaryBackendExistsFinding = (
   route: WeightedRoute,
@@ -197,7 +198,8 @@ export const checkWeightedRoutes = (
     const commonFindings = isRolloutStarted
       ? checkRouteDuringRollout(route.value, target, original)
       : checkRouteBeforeRollout(route.value, target, adapter);
-    // If the adapter has explained why no rule routes to the Service, the generic finding is dropped.
+    // If the route kind's own check has explained why no rule routes to the Service, the generic "route not found"
+    // finding is dropped as redundant.
     const isExplained = adapterFindings.some(isRouteNotFoundError);
     return [
       ...checkRouteMetadata(route.value),

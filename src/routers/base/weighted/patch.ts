@@ -49,8 +49,9 @@ export type SetWeight = (backend: Backend, weight: number) => readonly PatchOper
 export const setWeightUnconditionally: SetWeight = ({ weightAt }, weight) => [buildAddOperation(weightAt, weight)];
 
 /**
- * Skips the write only if the effective and the written weight are both correct. An effective weight that differs from
- * the written one can change with the other backends' weights.
+ * Sets a backend's weight, unless both its effective weight and any weight written in the route already have this
+ * value. A correct effective weight is not enough: if it differs from the written one, it can change when the other
+ * backends' weights do.
  */
 export const setWeightIfChanged: SetWeight = (backend, weight) =>
   backend.weight === weight && (backend.written ?? weight) === weight ? [] : setWeightUnconditionally(backend, weight);
@@ -173,7 +174,8 @@ export const planRuleWeightChange = (
   if (!scaleOperations.ok) return scaleOperations;
   const keepsCanaryBackend = canary > 0 || adapter.zeroWeightEntry;
   const limits = getWeightLimits(adapter, route.object);
-  // No other backend had a weight before the first write, so this is an outside edit that breaks the fixed total.
+  // This route kind's weights must add up to a fixed total, and only stable had weight at the start. Weight on another
+  // backend is therefore an outside edit, and the planned weights would break the total.
   if (limits.sum !== undefined && sumBackendWeights(listBackendsByRole(rule, 'foreign')) > 0)
     return problem(`${rule.text} now has other weighted backends, and all weights must add up to ${limits.sum.total}`);
   // The rule has no canary backend and does not need one.
@@ -203,11 +205,13 @@ export const planRuleWeightChange = (
       listOperations.unshift(...adapter.insert(rule, stable, desiredWeights, serviceNames, route.object));
     }
   }
-  // Canary backends are removed at their own positions, because the list may have been reordered.
+  // Each canary backend is removed at the index where it is now. It may not be next to stable's any more, because the
+  // list may have been reordered.
   if (!keepsCanaryBackend) listOperations.push(...buildRemoveCanaryBackendOperations(route, rule, adapter));
   return ok({
     testedBackends: [...testedBackends, ...listOtherBackendsToScale(rule, record)],
-    // Indexes refer to the original list, so insertions and removals come last and start from the end of the list.
+    // The operations' indexes refer to the backend list as it was read. To keep them valid, insertions and removals
+    // come after the weight changes, and start from the end of the list.
     operations: [...weightOperations, ...scaleOperations.value, ...listOperations],
     hasCanary: keepsCanaryBackend,
   });
@@ -224,8 +228,9 @@ export const buildRemoveCanaryBackendOperations = (
     .flatMap((backend) => adapter.remove(rule, backend, object));
 
 /**
- * Builds a JSON Patch test that the resulting backend list is as planned, for weights with a fixed total. If other
- * backends had gained weight, the total would be wrong and the controller would drop the whole host.
+ * Builds a JSON Patch test that the backend list is as planned after the patch, for route kinds whose weights must add
+ * up to a fixed total. Without the test, a concurrent edit to another backend could break the total, and the controller
+ * would drop the whole host.
  */
 const buildBackendListTest = (
   { backends }: RouteRule,
@@ -279,10 +284,11 @@ export const planRuleRollback = (
   }
   if (!hasCanary) return { testedBackends: [], operations: [], hasCanary };
   const isEmpty = sumBackendWeights(canaries) + sumBackendWeights(listBackendsByRole(rule, 'stable')) === 0;
-  // If the weights have a fixed total, other backends may hold all of it by now.
+  // If stable and the canary both have weight 0, stable gets weight 1. Where weights must add up to a fixed total, it
+  // gets the remainder instead, which is 0 if other backends hold the whole total.
   const requiredTotal = adapter.limits.sum?.total;
   const missingWeight = requiredTotal === undefined ? 1 : Math.max(0, requiredTotal - sumBackendWeights(rule.backends));
-  // The first stable backend also gets the weight that belongs to no pair.
+  // The first stable backend also gets the weight of any canary backends that have no matching stable backend.
   const unpairedWeight = sumBackendWeights(strays) + (isEmpty ? missingWeight : 0);
   const stableOperations = pairs.flatMap(({ stable, canary }) => {
     const extraWeight = stable === first.stable ? unpairedWeight : 0;
@@ -301,7 +307,10 @@ export const planRuleRollback = (
   };
 };
 
-/** An arbitrary canary weight. The position of the canary backend does not depend on its value. */
+/**
+ * An arbitrary canary weight, used only to predict where the canary backend will be inserted into a route. That
+ * position does not depend on the value.
+ */
 const PLACEHOLDER_WEIGHT: BasisPoints = 100;
 
 /**

@@ -28,8 +28,8 @@ import {
 const greatestCommonDivisor = (a: number, b: number): number => (b === 0 ? a : greatestCommonDivisor(b, a % b));
 
 /**
- * Computes the factor that makes stable's weights divisible into `parts`, counting in the smallest weight increments.
- * Returns null if the rule needs no scaling.
+ * Computes the factor by which a rule's weights must be multiplied, so that each of stable's weights can be divided
+ * into `parts` equal shares (such as 100) that the API accepts. Returns null if the rule needs no scaling.
  */
 const computeWeightScaleFactor = (rule: RouteRule, parts: number, steps: number): number | null => {
   const weights = listBackendsByRole(rule, 'stable').map(({ weight }) => Math.round(weight * steps));
@@ -167,8 +167,8 @@ export interface RuleMatchResult {
 }
 
 /**
- * Matches each saved record to a current rule, even if outside edits have moved it. Rules are matched by their
- * conditions first, and then by their canary backend.
+ * Matches each rule's saved original weights to a rule in the current route, even if outside edits have moved it. Rules
+ * are matched by their match conditions first, and then by having a canary backend.
  */
 export const matchRecordsToRules = (route: WeightedRoute, records: readonly RuleRecord[]): RuleMatchResult => {
   const rulesByRecord = new Map<RuleRecord, RouteRule>();
@@ -217,8 +217,8 @@ const computeCanaryShareOfPairs = (
 };
 
 /**
- * Describes an outside edit to another backend's scaled weight, which distorts the rule's proportions. Returns null if
- * there is none.
+ * Describes an outside edit to the weight of a backend other than stable or the canary. The rollout has multiplied all
+ * weights in the rule by one factor, so the edit distorts their proportions. Returns null if there is no such edit.
  */
 const describeOtherBackendWeightEdit = (rule: RouteRule, record: RuleRecord | null): string | null => {
   if (record === null || (record.factor ?? 1) === 1) return null;

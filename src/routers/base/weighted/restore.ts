@@ -31,8 +31,9 @@ const restoreBackendWeight = (
 };
 
 /**
- * Plans the removal of a rule's canary backends and restores its original weights. If another backend's scaled weight
- * was edited, the rule stays scaled, because that keeps its proportions correct.
+ * Plans the removal of a rule's canary backends and restores its original weights. If the rollout multiplied the rule's
+ * weights and another Service's weight was edited since, the weights stay multiplied, which keeps their proportions
+ * correct.
  */
 export const planRuleRestore = (
   route: WeightedRoute,
@@ -53,7 +54,8 @@ export const planRuleRestore = (
     const formOperations = adapter.restoreForm?.(rule, record, route.object) ?? null;
     if (formOperations !== null) return { testedBackends, operations: formOperations, hasCanary: false };
   }
-  // If the weights have a fixed total, stable's original weight may not fit it any more.
+  // The original weights are restored only if weights are relative. Where they must add up to a fixed total, stable's
+  // original weight could break that total after outside edits.
   const isRelative = getWeightLimits(adapter, route.object).sum === undefined;
   const canRestoreWeights = record !== null && isRelative && !areAllOriginalWeightsZero(rule, record);
   const weightOperations = canRestoreWeights
@@ -109,8 +111,8 @@ const mergeCanaryWeightIntoStable = (rule: RouteRule, index: number): readonly P
 };
 
 /**
- * Restores a rule's original weights. If the rule has a canary backend, a weight that was omitted is removed again,
- * even if its value equals the default.
+ * Restores a rule's original weights. While the rule still has a canary backend, a weight field that was originally
+ * absent is removed, even if its current value equals the default.
  */
 const restoreOriginalRuleWeights = (
   rule: RouteRule,
