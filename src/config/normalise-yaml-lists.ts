@@ -39,7 +39,10 @@ export const normaliseYamlListInput = (name: string, tree: Tree): Tree => {
   return { kind: 'list', items: expandedItems.map(coerceEntryValues), place: parsedTree.place };
 };
 
-/** Returns null if the input is a scalar that is not a shorthand. Its schema then rejects it. */
+/**
+ * Returns the entries of a YAML list input such as `metrics`. Returns null for a scalar that is not a known shorthand,
+ * which schema validation then rejects.
+ */
 const listYamlInputItems = (name: string, tree: Tree): readonly Tree[] | null => {
   if (tree.kind === 'list') return tree.items;
   if (tree.kind === 'map') return [toFirstListItem(name, tree)];
@@ -129,7 +132,8 @@ const buildStringEntry = (key: string, tree: ScalarTree, text: string): YamlMapE
 const CURL_OR_WGET_COMMAND = /^\s*(?:curl|wget)\s.*?(https?:\/\/[^\s"']+).*$/gm;
 
 /**
- * A curl or wget command is never converted to a valid check, because it may send or expect more than a check supports.
+ * Returns true if the text of a check is a pasted curl or wget command. Such a command is never converted to a valid
+ * check, because it may send or expect more than a check supports.
  */
 const hasCurlOrWgetCommand = ({ text }: ScalarTree): boolean => text.search(CURL_OR_WGET_COMMAND) >= 0;
 

@@ -44,7 +44,9 @@ export type ParsedInputs = Omit<
   readonly store: ProviderSpec | null;
 };
 
-/** Parses the inputs that make up a spec. Warnings are reported in the order of these steps. */
+/**
+ * Parses the inputs that make up a spec. Warnings are reported in the order in which this function reads the inputs.
+ */
 export const readAllInputs = (reader: ConfigReader, catalog: AdapterCatalog): ParsedInputs => {
   // The route is read first, because it determines the default weights.
   const route = readRouteInput(withDefaultRule('invalid-route', reader), catalog);

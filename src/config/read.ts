@@ -109,11 +109,12 @@ const parseControlConfig = (
   requestedCommand: ControlSpec['command'] | 'migrate' | null,
   { text, catalog, reader, findings: { issues, warnings } }: ParseContext,
 ): ConfigResult => {
-  // `migrate` is parsed like `status`, because it also only needs to know the cluster and namespace to read. So is an
-  // invalid command, because `status` requires the fewest inputs and other format errors are then reported too.
+  // `migrate` is parsed like `status`, because both only need a cluster and a namespace to read. An invalid `command`
+  // is also parsed like `status`, which requires the fewest inputs, so that format errors in the other inputs are still
+  // reported.
   const command = requestedCommand === null || requestedCommand === 'migrate' ? 'status' : requestedCommand;
 
-  // `skip-analysis` has no effect on these commands, but an invalid value is still reported.
+  // `skip-analysis` has no effect on commands that do not release a version, but an invalid value is still reported.
   readBooleanInput(reader, 'skip-analysis');
   const inputs = readAllInputs(withoutReleaseWarnings(reader), catalog);
   const settings = readRunSettings(reader);
@@ -165,7 +166,10 @@ const withOtherEnvironmentIssues = (
   return { kind: 'invalid', issues, settings: result.settings, allow: result.allow, warnings };
 };
 
-/** A rejected configuration counts as `run`, so that its report also lists the errors of other environments. */
+/**
+ * Returns the command of a parsed configuration. An invalid configuration counts as `run`, so that its report also
+ * lists the errors in the config file's other environments.
+ */
 const getParsedCommand = (result: ConfigResult): CommandChoice => {
   if (result.kind === 'release') return result.spec.command;
   if (result.kind === 'control') return result.control.command;
@@ -183,8 +187,9 @@ const sortByPosition = (issues: readonly ConfigFinding[]): readonly ConfigFindin
   });
 
 /**
- * Some errors do not apply if Flagger or Argo Rollouts runs the release, such as `until` at one of its weights, or a
- * Rollout as `deployment`. Defers these errors until the cluster has been read.
+ * Defers configuration errors that do not apply if Flagger or Argo Rollouts runs the release, until the cluster shows
+ * whether one does. Examples are an `until` weight that only the controller's own steps have, and a `deployment` input
+ * that names an Argo Rollout.
  */
 export const deferControllerDependentErrors = (
   rejection: Extract<ConfigResult, { kind: 'invalid' }>,

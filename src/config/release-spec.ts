@@ -99,7 +99,8 @@ const readTargetDeployment = (
   }
   const inferredName = inferDeploymentFromManifest(reader, images);
   if (inferredName !== null) return inferredName;
-  // Without a hint the manifest is unreadable, and only that is reported.
+  // `hint` is null if the manifest could not be read. That error is reported elsewhere, so the missing `deployment` is
+  // not reported as well.
   const hint = explainUninferableDeployment(reader, images);
   if (hint !== null) requireInput(reader, 'deployment', hint);
   return null;

@@ -15,7 +15,10 @@ export interface Settings extends FleetSettings {
    */
   readonly kubeconfig: string | null;
   readonly context: string | null;
-  /** If the token is null, the pull request comment and the commit status are skipped with one warning. */
+  /**
+   * The token for the GitHub API. If it is null, the pull request comment and the commit status are skipped with one
+   * warning.
+   */
   readonly githubToken: string | null;
   /** The notification settings. Unset if no notification target is configured. */
   readonly receivers?: NotifierSettings;

@@ -62,7 +62,8 @@ export const toControllerRolloutEntry = (
   namespace: snapshot.ref.namespace,
   deployment: note.deployment,
   rollout,
-  // The lock is reported as held, because the controller continues the release even if the job ends.
+  // The report shows the rollout lock as held, because Flagger or Argo Rollouts continues the release even if this job
+  // ends.
   lock: 'held',
   runUrl: note.run.url,
   note: text,
@@ -84,7 +85,8 @@ const explainCommandRejection = (
   const isResumingUnfollowedRelease = name === 'resume' && release.note.leftAt !== null;
   if (isResumingUnfollowedRelease && findMissingMetricInputs(input.source, release.note.metrics) !== null)
     return 'no job is following this release, so this job must take over, and its metrics need a provider such as `prometheus`';
-  // If the release is not waiting and no job follows it, `resume` only makes this job follow it.
+  // If no job is following the release, `resume` is accepted even though nothing is paused. It then only makes this job
+  // follow the release.
   if (isResumingUnfollowedRelease && getControllerStatus(release).wait === null) return null;
   return requests.ok ? null : requests.problem;
 };
@@ -97,8 +99,12 @@ const buildCommandSentOutcome = (release: TrackedRelease, name: CommandName, fai
 });
 
 /**
- * Follows and reports the release after a command, if no other job does. Otherwise this job keeps polling only after
- * `abort`, which must be resent, and `promote`, whose spec change must be undone, because the other job may be lost.
+ * Decides what this job does after it has sent a command to Flagger or Argo Rollouts. If no other job follows the
+ * release, this job takes over following and reporting it, except after `pause`.
+ *
+ * If another job follows it, this job keeps polling only after `abort` or `promote`, in case the other job dies. An
+ * abort must be resent until it takes effect, and the spec change made by `promote` must be undone when the release
+ * ends.
  */
 const followReleaseAfterCommand = async (
   input: ControllerCommandInput,
@@ -182,7 +188,8 @@ export const sendCommandToController = async (
   const snapshot = pollResponse.value;
   const release = findActiveControllerRelease(input, snapshot);
   if (release === null && name === 'resume') {
-    // A job that continues after `until` needs the release's outcome, even if the controller finished first.
+    // A `resume` job, which continues a release from its `until` point, must report the outcome even if Flagger or Argo
+    // Rollouts has already finished the release.
     const finishedRelease = findOwnFinishedRelease(input, snapshot);
     if (finishedRelease !== null)
       return followControllerRelease(input, finishedRelease, { until: null, onCancel: 'keep', endsAt: 0 });
@@ -215,7 +222,10 @@ export const sendCommandToController = async (
   return followReleaseAfterCommand(input, updatedRelease, name);
 };
 
-/** Returns the finished release that the object's annotation describes, or null if this job may not control it. */
+/**
+ * Returns the finished release that is recorded in the annotation of the Flagger Canary or Argo Rollout. Returns null
+ * if there is none, or if this job may not control it.
+ */
 const findOwnFinishedRelease = (input: ControllerCommandInput, snapshot: ControllerPoll): TrackedRelease | null => {
   const note = readReleaseNote(snapshot.object);
   if (note === null || isCommandForAnotherRollout(input.run, note.run)) return null;

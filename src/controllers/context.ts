@@ -27,8 +27,8 @@ export interface FollowContext
   /** Called when the job takes on a release. From then on, the post step has work to finish. */
   readonly onReleaseStarted: (namespace: string, note: ReleaseNote) => void;
   /**
-   * Reports on a release that another job started, in the places where that job would have. Returns false if any report
-   * failed.
+   * Reports on a release that another job started, in the same places as that job would, such as its pull request.
+   * Returns false if any report failed.
    */
   readonly reportOtherRelease: (rollout: Rollout) => Promise<boolean>;
 }

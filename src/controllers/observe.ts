@@ -86,8 +86,9 @@ export const listControllerObjects = async (
 };
 
 /**
- * Finds the Canary or Rollout that releases the Deployment with this name, or else the one that has this name itself. A
- * Deployment that merely shares its name with such an object is not managed by it, unless the user named the kind.
+ * Finds the Flagger Canary or Argo Rollout for a name. An object that targets the Deployment of that name is preferred,
+ * and otherwise one that has the name itself. The latter is ignored if an unrelated Deployment has the same name,
+ * unless the user wrote the kind, as in `rollout/checkout`.
  */
 export const findControllerObjectByName = async (
   { cluster }: PollContext,
@@ -142,7 +143,8 @@ const readRelatedObjects = async (
 };
 
 /**
- * Reads the controller's object first, so that the objects that its status refers to are never older than the status.
+ * Polls a Flagger Canary or Argo Rollout and its related objects. The Canary or Rollout is read first, so that the
+ * objects that its status refers to are never older than that status.
  */
 export const pollController = async (
   input: PollContext,
@@ -178,7 +180,10 @@ const listPodReads = (snapshot: ControllerPoll): readonly ListRef[] =>
     getPodListRef(snapshot, version),
   );
 
-/** Terminating pods are excluded, because they may belong to the previous revision. */
+/**
+ * Lists the pods of stable or the canary under Flagger or Argo Rollouts. Terminating pods are excluded, because they
+ * may belong to the previous revision.
+ */
 export const listControllerVersionPods = (snapshot: ControllerPoll, version: VersionRole): readonly KubeObject[] =>
   getCachedList(snapshot.cache, getPodListRef(snapshot, version)).filter(
     ({ metadata }) => metadata.deletionTimestamp === undefined,
@@ -203,7 +208,10 @@ const buildVersionStatus = (snapshot: ControllerPoll, version: VersionRole): Ver
   };
 };
 
-/** The observation has no traffic data, because the controller manages the route and the action does not read it. */
+/**
+ * Summarises the stable and canary pods of a Flagger or Argo Rollouts release. The result has no traffic data, because
+ * the controller manages the route and this action does not read it.
+ */
 export const buildControllerObservation = (snapshot: ControllerPoll): Observation => ({
   at: snapshot.at,
   asked: toWeightOnlyTraffic(0),

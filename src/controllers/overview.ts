@@ -71,7 +71,8 @@ const sweepControllerRelease = async (
     failure === null && release.rollout.phase === 'rolling-back'
       ? release.rollout
       : toUnfinishedRollout(release, failure ?? continuesReason, now);
-  // A sweep reports only if no job is following the release, because such a job has more complete information.
+  // `sweep` only posts reports for a release that no job is following, because a following job has more complete
+  // information to report.
   if (note.leftAt !== null && belongsToThisRepository(input, note)) {
     await notifyBeforeLeavingRelease(input, { ...release, rollout });
     const statusKey = getReleaseStatusKey(rollout);
@@ -132,8 +133,8 @@ export const withControllerReleases = async (
 ): Promise<JobResult> => {
   const { spec, cluster } = input;
   const { outcome } = nativeResult;
-  // A `forbidden` rejection is tolerated, because a ServiceAccount that only follows controllers has no RBAC permission
-  // on the action's own state.
+  // Flagger and Argo Rollouts releases are still listed if RBAC denied reading this action's own rollout state. A
+  // ServiceAccount that only follows those controllers does not have that permission.
   if (outcome.kind !== 'accepted' && (outcome.kind !== 'rejected' || outcome.reason.code !== 'forbidden'))
     return nativeResult;
   const namespace = spec.namespace ?? cluster.defaultNamespace;

@@ -24,8 +24,9 @@ import type { ControllerReleaseInput } from './prepare.ts';
 const UNMANAGED_WORKLOAD_RULES: readonly RuleId[] = ['controller-not-ready', 'argo-workload-ref-pods'];
 
 /**
- * A Canary or Rollout may refer to a Deployment without managing it, during a migration or after the controller was
- * uninstalled. The Deployment's own pods then serve the traffic, or the manifest has yet to create it.
+ * Returns true if a Flagger Canary or Argo Rollout refers to the Deployment but does not manage it, as happens during a
+ * migration or after the controller was uninstalled. The signs are that the Deployment's own pods serve the traffic, or
+ * that the Deployment does not exist yet and `manifest` will create it.
  */
 const isDeploymentUnmanaged = async (input: ControllerReleaseInput, snapshot: ControllerPoll): Promise<boolean> => {
   const { deployment, manifest } = input.spec;
@@ -49,8 +50,9 @@ const isDeploymentUnmanaged = async (input: ControllerReleaseInput, snapshot: Co
 };
 
 /**
- * Finds the Canary or Rollout that manages the workload. `owner` is null if this action releases it, which is also
- * assumed if those kinds cannot be listed (`unread`).
+ * Finds the Flagger Canary or Argo Rollout that manages the workload. `owner` is null if there is none, and this action
+ * then runs the release itself. Kinds that could not be listed are assumed not to manage the workload, and are returned
+ * in `unread`.
  */
 export const findManagingController = async (
   input: ControllerReleaseInput,
@@ -58,8 +60,8 @@ export const findManagingController = async (
 ): Promise<{ readonly owner: ControllerPoll | null; readonly unread: ControllerListing['unread'] }> => {
   const { engine, workload, deployment, followed } = input.spec;
   if (engine === 'none' || workload !== undefined) return { owner: null, unread: [] };
-  // Unless the inputs are for an external controller, these API calls abort on cancellation, because a cancelled
-  // rollout must end immediately.
+  // If the inputs are not meant for Flagger or Argo Rollouts, cancelling the workflow run also aborts the search for
+  // their objects, because a cancelled rollout must end immediately.
   const signal =
     followed === undefined ? () => AbortSignal.any([input.cancelled, createApiCallTimeout()]) : createApiCallTimeout;
   const { snapshots, unread } = await listControllerObjects(input, namespace, signal);
@@ -79,8 +81,9 @@ const CONTROLLER_SYMPTOM_CODES: readonly ReasonCode[] = [
 ];
 
 /**
- * Adds warnings about the RBAC permissions needed to detect an external controller. Returns null if an undetected
- * controller cannot explain the outcome.
+ * Adds warnings to a rejected release that name the RBAC permissions needed to check whether Flagger or Argo Rollouts
+ * manages the workload. Returns null if that check succeeded, or if an undetected controller could not be the cause of
+ * the rejection.
  */
 export const withControllerPermissionHints = async (
   { cluster }: ControllerReleaseInput,

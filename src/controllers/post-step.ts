@@ -9,7 +9,7 @@ import { restoreTrackedRelease } from './track.ts';
 /** The result of the action's post step, for a built-in rollout as well as an external controller's release. */
 export type PostStepResult =
   | { readonly kind: 'finished'; readonly result: JobResult }
-  /** No work is left, or another run is doing it. */
+  /** The post step has no work left, or another workflow run is doing that work. */
   | { readonly kind: 'nothing' }
   | { readonly kind: 'failed'; readonly why: string };
 

@@ -41,7 +41,10 @@ export interface ControllerPreflight {
 export type ControllerPreflightResult =
   | ControllerPreflight
   | { readonly kind: 'rejected'; readonly findings: readonly Finding[] }
-  /** The version is already promoted. `left` reports the differences that remain. */
+  /**
+   * The requested version is already promoted, so nothing is released. `left` holds findings about the remaining
+   * differences between the inputs and the cluster.
+   */
   | { readonly kind: 'unchanged'; readonly snapshot: ControllerPoll; readonly left: readonly Finding[] };
 
 const checkControllerCompatibility = (
@@ -63,8 +66,8 @@ const checkControllerCompatibility = (
   }
 
   const previousNote = readReleaseNote(snapshot.object);
-  // A pause that this action set ends with the release that it was for. The action never lifts a pause that a user or
-  // another tool set.
+  // If this action paused the previous release, that pause is lifted when the new release starts. A pause set by a user
+  // or another tool is never lifted, so it blocks the new release.
   const isPausedByAction = previousNote !== null && listActiveCommands(previousNote).includes('pause');
   const isPaused = snapshot.controller.read(snapshot, readCurrentRevision(snapshot)).wait === 'paused';
   if (isPaused && !isPausedByAction && !hasRevisionTemplate(holder, { images, mark: null })) {

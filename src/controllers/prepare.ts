@@ -49,7 +49,11 @@ export const explainUnreachableUntil = (snapshot: ControllerPoll, until: Spec['c
   return `${formatWeight(until.weight)} is not a weight of ${formatObjectRef(snapshot.ref)}. Its weights are: ${weights.map(formatWeight).join(', ') || 'none'}`;
 };
 
-/** Under an external controller, canary and stable may share a Deployment name or a Service. */
+/**
+ * Returns true if a query has a placeholder that expands differently for canary and stable. Under Flagger or Argo
+ * Rollouts, `{{deployment}}` and `{{service}}` do not always qualify, because both versions may share a Deployment name
+ * or a Service.
+ */
 const canQuerySeparateVersions = (query: string, target: Target): boolean =>
   findPlaceholders(query).some(
     ({ name }) =>
@@ -77,7 +81,10 @@ const checkMetricSeparatesVersions = (
   return [createFinding('controller-query-selector', `metric "${metric.name}"`, message, 'Select by `{{pods}}`')];
 };
 
-/** Validates the action's own metrics against stable, and adds their analysis settings to the `ReleaseNote`. */
+/**
+ * Validates this action's own metrics against stable's data, for a release that Flagger or Argo Rollouts runs. Adds
+ * their analysis settings to `note`, which is saved as an annotation on the Canary or Rollout.
+ */
 export const prepareMetricAnalysis = async (
   input: ControllerReleaseInput,
   snapshot: ControllerPoll,

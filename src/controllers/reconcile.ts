@@ -59,8 +59,8 @@ export const CONTROLLER_POLL_MS: Ms = 2_000;
 /** The job tolerates an unreachable API server for this long, because replacing a control plane takes minutes. */
 const MAX_API_OUTAGE_MS: Ms = 10 * 60_000;
 /**
- * The wait before a stuck release is reported as halted. A controller that aborts at its progress deadline does so
- * shortly after reporting it.
+ * How long a release must stay stuck before it is reported as halted. A controller may abort the release by itself
+ * shortly after it reports an exceeded progress deadline, and this delay leaves time for that.
  */
 const STUCK_GRACE_MS: Ms = 15_000;
 /** If only details change, progress reports such as the pull request comment are updated at most this often. */
@@ -99,7 +99,8 @@ const sampleReleaseMetrics = async (
     now,
     'running',
   );
-  // Only the pods' restart counts can explain why a counter decreased, so the next poll re-reads them.
+  // If a metric's counter decreased, only the pods' restart counts can show whether a restart reset it. The snapshot is
+  // marked as stale, so that the next poll re-reads the pods.
   const hasUnexplainedCounterDrop = updatedRollout.metrics.some(({ doubts }) => doubts.length > 0);
   return {
     ...release,
@@ -132,7 +133,8 @@ const findReasonToStopFollowing = (
   const { phase, step } = getControllerStatus(release);
   if (input.cancelled.aborted && onCancel === 'keep') return 'The workflow run was cancelled';
   if (input.clock.now() >= endsAt) return 'The job reached its `timeout`';
-  // `until` does not apply during an abort, which must be resent, or after `promote`, whose spec change must be undone.
+  // After `abort` or `promote`, the job does not stop at `until`. It must keep resending the abort until the controller
+  // acts, or undo the spec change made by `promote` when the release ends.
   if (until === null || release.rollout.phase === 'rolling-back' || release.rollout.skipsSteps) return null;
   const weight = release.rollout.plan.steps[step]?.weight ?? -1;
   const isUntilReached = phase === 'promoting' || (until.kind === 'weight' && weight >= until.weight);

@@ -47,8 +47,8 @@ const noteSchema = z.object({
 });
 
 /**
- * Parses the release annotation. Returns null if it is missing or invalid, because any user with write access to the
- * object can change it.
+ * Parses the annotation in which this action records a release on a Flagger Canary or Argo Rollout. Returns null if it
+ * is missing or invalid. It is validated because any user with write access to the object can change it.
  */
 export const readReleaseNote = (object: KubeObject): ReleaseNote | null => {
   try {

@@ -43,7 +43,8 @@ export const resolveReleaseVersion = (
   const liveState = parseDeployment(holder);
   const ref = snapshot.controller.getTemplateOwner(snapshot);
   const managingTool = findManagingTool(holder, [['spec', 'template']]);
-  // Plain Helm is ignored, because it reverts nothing before its next upgrade.
+  // Helm on its own does not count as a GitOps tool that owns the pod template, because it does not revert changes
+  // until its next upgrade.
   const owner = managingTool?.tool === 'helm' ? null : managingTool;
   if (manifest === null) {
     const imageChoice = assignImagesToContainers({ ...liveState, title: ref.kind }, images);

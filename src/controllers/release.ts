@@ -21,8 +21,9 @@ const listUnsupportedInputIssues = (
   }));
 
 /**
- * Waits one controller interval before concluding that nothing changed. Configuration that was just applied starts a
- * release at the next interval, and that release may fail.
+ * Runs the pre-flight checks. If they find nothing to release but the controller may not have noticed a change yet,
+ * they are repeated after one of its intervals. Configuration that was just applied only starts a release at the next
+ * interval, and that release may fail.
  */
 const runPreflightWhenSettled: typeof runControllerPreflight = async (input, initialSnapshot) => {
   const preflightResult = await runControllerPreflight(input, initialSnapshot);

@@ -17,8 +17,8 @@ import { readReleaseNote } from './release-note.ts';
 import { getControllerStatus, restoreTrackedRelease, updateTrackedRelease } from './track.ts';
 
 /**
- * Returns the current state of the release that the object's release annotation describes, or null if there is no such
- * annotation.
+ * Returns the current state of the release that this action recorded in an annotation on the Flagger Canary or Argo
+ * Rollout. Returns null if there is no such annotation.
  */
 export const findAnnotatedRelease = (input: FollowContext, snapshot: ControllerPoll): TrackedRelease | null => {
   const note = readReleaseNote(snapshot.object);
@@ -50,7 +50,8 @@ export const explainReleaseOfAnotherRun = (input: FollowContext, { snapshot, not
   const advice = 'To control the current release, use its own run, a manual dispatch or a comment';
   if (isCommandForAnotherRollout(input.run, note.run))
     return `this job belongs to ${describeWorkflowRun(input.run)}, and the current release to ${describeWorkflowRun(note.run)}. ${advice}`;
-  // A GitOps tool may have synced the next version before any job has annotated it.
+  // The annotation on the Canary or Rollout may still name this workflow run although another version is rolling out.
+  // That happens if a GitOps tool syncs the next version before any job has updated the annotation.
   const isReplaced =
     currentNote !== null && currentNote.id !== note.id && isSameWorkflowRun(input.run, currentNote.run);
   return isReplaced
@@ -69,7 +70,10 @@ export const wasOwnReleasePromoted = (input: FollowContext, snapshot: Controller
   );
 };
 
-/** A re-run of a `resume` job must not approve the manual gate at which its first attempt stopped. */
+/**
+ * Returns true if this job is a re-run, and the release waits for approval at or beyond the job's `until` weight. The
+ * first attempt of the `resume` job stopped at that manual gate on purpose, so the re-run must not approve it.
+ */
 export const isRerunAtUntilGate = ({ run }: FollowContext, release: TrackedRelease, until: Until | null): boolean => {
   const { step, wait } = getControllerStatus(release);
   const weight = release.rollout.plan.steps[step]?.weight ?? -1;

@@ -126,13 +126,14 @@ const chooseRevisionToFollow = (
   if (isTemplateCurrent && isBusy && !isStopped) return { revision: currentRevision, shouldWrite: false };
 
   const stable = findVersionPodOwner(snapshot, 'stable');
-  // Reusing stable's revision annotation restores stable's exact pod template, which needs no canary analysis.
+  // If the requested images are stable's, the release reuses the revision annotation from stable's pod template. The
+  // template is then identical to stable's, so the controller needs no canary analysis.
   const isReturnToStable =
     input.spec.manifest === null &&
     hasRevisionTemplate(stable, { images, mark: null }) &&
     (controller.returnsToStable || !isBusy);
-  // The pod template is already stable's, so nothing is written. The outcome is the controller's verdict on the current
-  // configuration.
+  // The pod template already equals stable's, so nothing is written. The job only reports the result that Flagger or
+  // Argo Rollouts has for the current configuration.
   if (isReturnToStable && isTemplateCurrent && currentRevision.mark === getRevisionAnnotation(stable))
     return { revision: currentRevision, shouldWrite: false };
   const revisionAnnotation = isReturnToStable
@@ -142,8 +143,8 @@ const chooseRevisionToFollow = (
 };
 
 /**
- * Reports the outcome of the previous release. Its release annotation is being replaced, so its pull request would
- * otherwise never get a result.
+ * Reports the outcome of the previous release, whose annotation on the Canary or Rollout is being overwritten by the
+ * new one. Without this, the previous release's pull request would never get a result.
  */
 const reportPreviousRelease = async (
   input: ControllerReleaseInput,
@@ -176,7 +177,8 @@ const writePodTemplate = async (
   requests.push(buildPodTemplatePatch(snapshot, version, revision.mark));
   const writeProblem = await sendRequestsInOrder(input, requests);
   if (writeProblem === null) return null;
-  // The write may have succeeded even though its response was lost.
+  // The write of the pod template may have succeeded even though its response was lost, so the template is read again
+  // before an error is reported.
   const repoll = await pollController(input, markSnapshotStale(snapshot));
   if (repoll.kind === 'ok' && hasRevisionTemplate(findPodTemplateObject(repoll.value), revision)) return null;
   return toApiErrorFinding(writeProblem, where, input.cluster.server);
@@ -216,8 +218,8 @@ export const startOrJoinRelease = async (
   const waitResult = await waitUntilReleaseCanStart(input, preflight);
   if (!waitResult.ok) return waitResult;
   const { snapshot, before } = waitResult.value;
-  // If a GitOps tool writes the pod template, the order of commits decides, so the order of workflow runs is not
-  // checked.
+  // If a GitOps tool writes the pod template, the order of commits determines which version is released last. The check
+  // that an older workflow run does not overwrite a newer release is then skipped.
   const orderProblem = preflight.version.owner === null ? checkControllerRunOrder(input, snapshot) : null;
   if (orderProblem?.severity === 'error') return problem(orderProblem);
 
@@ -252,8 +254,9 @@ export const startOrJoinRelease = async (
     input,
     `${formatObjectRef(snapshot.controller.getTemplateOwner(snapshot))} ${shouldWrite ? 'now has' : 'has'} the new version. Following ${formatObjectRef(snapshot.ref)}`,
   );
-  // An object that a GitOps tool manages is annotated only if pull request comments must find the release, or if it
-  // already has a release annotation.
+  // If a GitOps tool writes the pod template, the release is only recorded in an annotation on the Canary or Rollout in
+  // two cases: `/canary` comments on a pull request must be able to find it, or an earlier release's annotation must be
+  // replaced.
   const shouldAnnotate = preflight.version.owner === null || note.run.pullRequest !== null || existingNote !== null;
   const annotationWarnings = shouldAnnotate ? await replaceReleaseNote(input, snapshot, note, previousNote) : [];
   if (previousNote !== null) {

@@ -109,8 +109,9 @@ export const buildControllerCommandRequests = (
 };
 
 /**
- * `helm upgrade --force` and `kubectl replace` drop the revision annotation but keep the image. The images then
- * identify the release, unless stable already had them.
+ * Reads the status of a release from the Flagger Canary or Argo Rollout. The release is normally identified by an
+ * annotation on its pod template, which `helm upgrade --force` and `kubectl replace` remove. Its images then identify
+ * it instead, unless stable already had the same images.
  */
 const readReleaseStatus = (snapshot: ControllerPoll, { revision, fromImages }: ReleaseNote): ExternalReleaseStatus => {
   const reportedStatus = snapshot.controller.read(snapshot, revision);
@@ -130,8 +131,9 @@ const readReleaseStatus = (snapshot: ControllerPoll, { revision, fromImages }: R
 };
 
 /**
- * Once the steps are over, the plan uses the steps that actually ran, because Flagger's status shows its default
- * iterations only while they run.
+ * After the last step, replaces the planned steps with those that actually ran, if they differ. Flagger's default
+ * iterations are not in the Canary's spec, and its status only shows them while they run, so they would otherwise
+ * vanish from the report.
  */
 const withExecutedSteps = (plan: Plan, { steps }: Rollout, status: ExternalReleaseStatus): Plan => {
   const areStepsOver = isControllerReleaseOver(status) || status.phase === 'promoting' || status.phase === 'stuck';
@@ -167,8 +169,8 @@ export const updateTrackedRelease = (
     (name) => buildControllerCommandRequests({ snapshot, note }, status, name).ok,
   );
   const metrics = recordPodRestarts(previous.rollout.metrics, observation);
-  // Pod health is recorded only during the steps, because before and after them the controller's canary may run another
-  // version.
+  // Pod health is recorded only during the traffic steps. Before and after them, the canary pods of Flagger or Argo
+  // Rollouts may run a different version.
   const observedRollout =
     previous.rollout.phase === 'progressing' ? recordObservedPods(previous.rollout, observation) : previous.rollout;
   const updatedRollout = {

@@ -116,8 +116,8 @@ export const sendPendingAbort = async (input: FollowContext, release: TrackedRel
 };
 
 /**
- * The abort is sent before the release annotation is saved, because the annotation only explains the reason to other
- * jobs.
+ * Aborts a release of Flagger or Argo Rollouts, and then saves the reason in an annotation on the Canary or Rollout.
+ * The abort goes first, because the annotation only serves to explain it to other jobs.
  */
 export const abortControllerRelease = async (
   input: FollowContext,
@@ -159,7 +159,8 @@ export const executeControllerCommand = async (
   if (rolloutId !== null && rolloutId !== release.note.id) return recordCommand('the command is for another release');
   const requests = buildControllerCommandRequests(release, getControllerStatus(release), name);
   if (!requests.ok) return recordCommand(requests.problem);
-  // The release annotation is saved first, because it records which changes must be undone at the end.
+  // The command is recorded in the release's annotation before it is carried out. That record is needed to undo the
+  // command's spec changes when the release ends.
   let writeProblem = await saveReleaseNote(input, recordCommand(null));
   if (name === 'abort') return sendPendingAbort(input, recordCommand(null));
   if (writeProblem === null) writeProblem = await sendRequestsInOrder(input, requests.value);
@@ -198,8 +199,8 @@ export const saveNotifierState = async (
 };
 
 /**
- * Notifies the notification targets of the state in which this job leaves the release, so that the next job does not
- * repeat it.
+ * Sends a notification with the release's current state before this job stops following it, and records that, so that
+ * the next job does not send it again.
  */
 export const notifyBeforeLeavingRelease = async (input: FollowContext, release: TrackedRelease): Promise<void> => {
   await input.notifier?.reportAndFlush(release.rollout);

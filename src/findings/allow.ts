@@ -45,8 +45,8 @@ export const withoutAllowedWarnings = (findings: readonly Finding[], allow: read
   });
 
 /**
- * Warns about `allow` entries that match no finding, so that typos are noticed. Rule ids and the `allow` values for
- * metrics are exempt, because they may be needed in some runs only.
+ * Warns about `allow` entries that match no finding, so that typos are noticed. Valid rule ids and the metric
+ * overrides, such as `unseen-series`, never get this warning, because a workflow may need them in some runs only.
  */
 export const checkUnusedAllowEntries = (findings: readonly Finding[], allow: readonly string[]): readonly Finding[] => {
   const knownNames = [

@@ -55,8 +55,8 @@ export interface Finding {
    */
   readonly rollbackRisk?: RollbackRisk;
   /**
-   * Set if the problem is transient. With `soon` it will certainly clear up, and with `perhaps` it may, for example
-   * once new pods have started.
+   * Set if the problem is temporary. The value `soon` means that it will certainly clear up. `perhaps` means that it
+   * may clear up, for example once new pods have started.
    */
   readonly passes?: 'soon' | 'perhaps';
   /**

@@ -1,9 +1,12 @@
 /**
- * The `allow` values that override pre-flight checks of metrics, for cases where the user knows more than the series
- * show. They may be needed in some runs only.
+ * The values of the `allow` input that override pre-flight checks of metrics. Users set them if a metric is correct
+ * although its current data looks wrong. A workflow may need them in some runs only.
  */
 export const METRIC_ALLOWANCES = {
-  /** Accepts a selector whose series and labels only appear with the first failed request. */
+  /**
+   * Accepts a metric whose selector matches no series yet, because the series or its labels only appear with the first
+   * failed request.
+   */
   unseen: 'unseen-series',
   /** Accepts a stable version that really fails most requests, so that a fix can be released. */
   failing: 'failing-stable',

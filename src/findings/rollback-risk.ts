@@ -6,8 +6,9 @@ export const withRollbackRisk = (finding: Finding, cause: RollbackCause, isCerta
 });
 
 /**
- * Returns the rollback that a finding predicts, or null. Metric warnings have no `rollbackRisk` field, so their risk is
- * derived from `cannotSucceed` and the reason code.
+ * Returns the likely cause and the certainty of the rollback that a pre-flight finding predicts, or null if it predicts
+ * none. Warnings about metrics have no `rollbackRisk` field, so their risk is derived from `cannotSucceed` and the
+ * reason code.
  */
 export const getRollbackRisk = (finding: Finding): RollbackRisk | null => {
   if (finding.rollbackRisk) return finding.rollbackRisk;

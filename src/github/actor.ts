@@ -15,9 +15,9 @@ export interface Actor {
 }
 
 /**
- * These GitHub events may run control commands, because they require repository permissions or their sender's
- * permissions can be verified. Anyone can trigger comment, review, issue, star, fork and wiki events, and their
- * workflows run with secrets.
+ * The GitHub events that may run commands such as `abort`. Each requires repository permissions, or has a sender whose
+ * permissions can be verified. Comment, review, issue, star, fork and wiki events are not listed, because anyone can
+ * trigger them and their workflows run with secrets.
  */
 const COMMAND_EVENTS: ReadonlySet<string> = new Set([
   'create',
@@ -37,8 +37,8 @@ const COMMAND_EVENTS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * `status` changes nothing, and `sweep` only does work that is due anyway. A safety net must not depend on who
- * triggered it.
+ * The commands that run without a check of the event sender's write access. `status` changes nothing. `sweep` only does
+ * recovery work that is due anyway, and that must not depend on who triggered it.
  */
 const UNRESTRICTED_COMMANDS: ReadonlySet<string> = new Set(['status', 'sweep']);
 
@@ -79,9 +79,10 @@ export const authorizeCommandActor = async (
 };
 
 /**
- * GitHub Apps close outdated pull requests, and merge others whose release then fails its tests. No person is present
- * to repeat the `abort`, so it is allowed. An abort only returns traffic to stable, so an attacker who triggers the app
- * gains nothing.
+ * Returns true for an `abort` that a GitHub App triggered, which is allowed without a permission check. Apps close
+ * outdated pull requests, and merge others whose release then fails its tests. If such an abort were refused, no person
+ * would be there to repeat it. An abort only returns traffic to stable, so an attacker who triggers the app gains
+ * nothing.
  */
 const isAbortByGitHubApp = ({ event, cause }: RunContext, command: string): boolean =>
   command === 'abort' &&
@@ -105,11 +106,11 @@ const PUBLIC_DISCUSSION_EVENTS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Returns the reason why this run must not start a release, or null if it may.
+ * Returns the reason why this workflow run must not start a release, or null if it may.
  *
- * A `workflow_run` event does not always show whether a fork's pull request caused it, so its sender then needs write
- * access. A GitHub App at the start of a chain of runs is allowed, because apps that merge pull requests push under
- * their own name.
+ * A `workflow_run` event may hide that a fork's pull request caused it. In that case its sender needs write access. The
+ * exception is a GitHub App that started a chain of several `workflow_run` events, because apps that merge pull
+ * requests push under their own name.
  */
 export const findReleaseDenialReason = async (
   context: RunContext,
@@ -130,8 +131,9 @@ export const findReleaseDenialReason = async (
 };
 
 /**
- * In a private repository, the workflow decides which readers may start a release. A GitHub App is trusted, because it
- * had to be installed. Any other sender needs write access.
+ * Checks whether the sender of a comment, review, issue or discussion event may start a release. In a private
+ * repository any sender is accepted, and the workflow's own conditions must restrict them. A GitHub App is trusted,
+ * because it had to be installed. Any other sender needs write access.
  */
 const checkDiscussionEventSender = async (
   context: RunContext,

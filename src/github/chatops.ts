@@ -30,8 +30,8 @@ export interface VerifiedComment {
 type CommandRefusal = Result<never, Reason>;
 
 /**
- * The commands that a `/canary` comment may contain. `rollback` only gets a reply, because a finished rollout has no
- * state that a comment could be matched to.
+ * The commands that a `/canary` comment may contain. `rollback` is recognised but always refused with a reply, because
+ * a finished rollout has no saved state that shows whether the comment belongs to it.
  */
 export const COMMENT_COMMANDS: readonly string[] = ['status', ...ROLLOUT_COMMANDS, 'rollback'];
 
@@ -40,8 +40,9 @@ const refuseUntrustedEvent = (text: string): CommandRefusal => buildCommandRefus
 const refuseCommand = (text: string): CommandRefusal => buildCommandRefusal('command-refused', text);
 
 /**
- * Even `abort` is refused during a rate limit, because any commenter could otherwise end a release. The two suggested
- * alternatives need no GitHub API request.
+ * Refuses a `/canary` command whose author cannot be verified because of GitHub's rate limit. Even `abort` is refused,
+ * because any commenter could otherwise end a release. The message suggests two ways to abort that need no GitHub API
+ * request.
  */
 const refuseDueToRateLimit = (why: string): CommandRefusal =>
   refuseCommand(

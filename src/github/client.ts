@@ -26,7 +26,10 @@ interface RateLimit {
 const MINUTE_MS: Ms = 60_000;
 const RATE_LIMIT_WINDOW_MS: Ms = 60 * MINUTE_MS;
 const MAX_BACKOFF_MS: Ms = 8 * MINUTE_MS;
-/** GitHub's rate limit headers have whole seconds, so waits are one second longer. */
+/**
+ * The margin added to each wait for a GitHub rate limit. The response headers only have whole seconds, so a wait could
+ * otherwise end too early.
+ */
 const RESET_MARGIN_MS: Ms = 1_000;
 const RESERVED_REQUEST_SHARE = 0.1;
 
@@ -61,7 +64,8 @@ export const createRateLimitTracker = (now: () => Ms = Date.now): RateLimit => {
   let backoffMs = MINUTE_MS;
   const getRetryTime = (): Ms | null => (blockedUntil > now() ? blockedUntil : null);
   const takeNextBackoff = (): Ms => {
-    // Concurrent requests are all rejected together, and increase the backoff only once.
+    // Concurrent requests hit the rate limit together. Only the first rejection doubles the backoff, and the others are
+    // ignored while that wait lasts.
     if (getRetryTime() !== null) return 0;
     const waitMs = backoffMs;
     backoffMs = Math.min(MAX_BACKOFF_MS, 2 * backoffMs);
@@ -107,8 +111,8 @@ export const isTransientGitHubProblem = ({ kind }: GitHubProblem): boolean =>
 type Params = Readonly<Record<string, unknown>>;
 
 /**
- * A GitHub API client that never throws. `GitHubTimeouts` limits each request, and a background call may take twice as
- * long because of its retry.
+ * A GitHub API client that returns errors instead of throwing. Each request has a timeout from `GitHubTimeouts`. A call
+ * that the job is not waiting for may take twice that long, because it is retried once.
  */
 export interface GitHubClient extends Pick<RateLimit, 'isLow'> {
   /**
@@ -208,8 +212,9 @@ export const createGitHubClient = (options: GitHubClientOptions): GitHubClient =
       const firstAttempt = await sendOnce(route, parameters);
       if (firstAttempt.retryMs === null || firstAttempt.retryMs > patienceMs || !canRetryRequest(route, firstAttempt))
         return firstAttempt.result;
-      // No retry is made if the job became blocked on GitHub during the request, because it has newer reports to send.
-      // A blocked job also has no time to repeat a request that timed out.
+      // Retries are restricted while the job is waiting for its GitHub calls to finish. A request that began before
+      // that wait is not retried, because the job has newer reports to send. A request that timed out is not retried
+      // either, because there is no time for a second timeout.
       if (waits.isAwaited() && (!wasAwaited || firstAttempt.isTimeout)) return firstAttempt.result;
       // The extra millisecond is needed because a timer may fire a millisecond early.
       await sleep(firstAttempt.retryMs + 1);

@@ -104,8 +104,9 @@ interface CommandRequest {
 }
 
 /**
- * Only a refusal and `status` get a reply, because the rollout's own comment shows everything else. A reply must not
- * begin like a command, or it could start a loop.
+ * Builds the reply to a `/canary` comment. Only a refused command and `status` get a reply, because the rollout's own
+ * comment shows everything else. A reply must not begin with `/canary`, or it could trigger the workflow again in a
+ * loop.
  */
 const buildReplyComment = (outcome: RunOutcome, request: CommandRequest, now: Ms): string | null => {
   if (outcome.kind === 'rejected') return inlineTextToMarkdown(formatRefusalReply(outcome.reason.text, request));

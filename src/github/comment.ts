@@ -48,8 +48,8 @@ interface CommentUpdate {
   /** True if the update only reports that another run holds the lock. It must not overwrite that run's comment. */
   readonly isOnlyIfNew: boolean;
   /**
-   * True if the release was rejected and changed nothing. A rejection from an unidentified cluster adds no comment next
-   * to an existing one.
+   * True if the release was rejected and changed nothing. If the cluster could not be identified either, the rejection
+   * is not posted as a second comment when the Deployment already has one.
    */
   readonly isRejection: boolean;
   /** True for this run's final update of the comment. */
@@ -181,7 +181,10 @@ interface CommentLocation {
   readonly existing: ExistingComment | null;
   /** Another cluster's comment about the same Deployment. Null if none is known. */
   readonly other: ExistingComment | null;
-  /** The hidden signature lines, which follow the marker in the comment. */
+  /**
+   * The hidden lines that identify the cluster and the run that wrote the pull request comment. They follow the
+   * comment's first line, which identifies the Deployment.
+   */
   readonly signature: readonly string[];
   readonly mayWrite: boolean;
 }
@@ -193,15 +196,16 @@ type LocateComment = (
 ) => Promise<Result<CommentLocation, GitHubProblem>>;
 
 /**
- * A run looks up its comment this many times, and again before its final update. Two jobs that started together may
- * have claimed the same comment.
+ * How many of a run's first updates look up its pull request comment again, instead of reusing the last one. The final
+ * update does so too. This detects that two jobs that started together have both chosen the same comment to edit.
  */
 const INITIAL_LOOKUP_COUNT = 2;
 
 /**
- * If the cluster has a name or cannot be identified, its comment is looked up only once. Otherwise it is looked up
- * before the first edits and the last one. A lookup before every edit would use up the GitHub rate limit, which all
- * releases of a repository share.
+ * Creates the function that finds which pull request comment to edit. If the cluster has a `cluster-name`, or cannot be
+ * identified at all, the comment is looked up only once. Otherwise it is looked up before each of the first edits and
+ * before the last one. A lookup before every edit would use up the GitHub rate limit, which all releases of a
+ * repository share.
  */
 const createCommentLocator = ({ client, context, clusterMark }: CommentReporterOptions): LocateComment => {
   const findComments = createCommentFinder(client);
@@ -299,9 +303,11 @@ type FindComments = (
 ) => Promise<Result<readonly ExistingComment[], GitHubProblem>>;
 
 /**
- * Finds the action's comments by marker and by author, because anyone can write the marker and the token can edit
- * anyone's comments. The workflow's `GITHUB_TOKEN` cannot query its own login, and writes as a bot. Any other token is
- * matched by its login.
+ * Finds this action's own comments on a pull request, by their hidden marker and their author. The marker alone is not
+ * enough: anyone can paste it into a comment, which the token would then overwrite.
+ *
+ * The workflow's `GITHUB_TOKEN` writes as a bot and cannot query its own login, so any bot's comment is accepted. For
+ * other tokens, the author must be the token's user.
  */
 export const createCommentFinder = (client: GitHubClient): FindComments => {
   let login: string | null | 'unknown' = 'unknown';

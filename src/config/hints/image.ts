@@ -41,8 +41,8 @@ const IMAGE_MISTAKES: readonly ImageMistake[] = [
     '`***` is a masked secret copied from a log. Use the same expression as the build step',
   ),
   defineImageMistake(
-    // Matches a tag with spaces. It does not match a list of several images, because each of those contains a `/`, `:`
-    // or `=`.
+    // Matches an image reference whose tag contains spaces, such as `web:First release`. A space-separated list of
+    // images does not match, because the later images contain a `/`, `:` or `=`.
     /^[^\s:]+(?::\d+\/[^\s:]+)?:[^\s:/=]+(?:\s+[^\s:/=]+)+$/,
     'Tags cannot contain spaces. For a GitHub release, use its git tag (`github.ref_name` or `github.event.release.tag_name`) instead of its title. Put multiple images on separate lines',
   ),

@@ -5,7 +5,7 @@ import { findClosestName } from '../text/words.ts';
  * Input names of other deployment tools, lowercased and without `-` or `_`, with advice on which input to use instead.
  */
 const ADVICE_BY_ALIAS: readonly (readonly [names: RegExp, advice: string])[] = [
-  // The first aliases are inputs of the Azure/k8s-deploy action:
+  // The first entries of this table are input names of the Azure/k8s-deploy action:
   // https://github.com/Azure/k8s-deploy/blob/main/action.yml
   [/^percentage$/, "Use `weights` to set the canary's share of traffic"],
   [/^trafficsplitmethod$/, 'Use `route` to choose how traffic is split'],

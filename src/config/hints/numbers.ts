@@ -55,8 +55,8 @@ export const parseThresholdQuantity = (text: string): ThresholdQuantity | null =
 };
 
 /**
- * A preset's `bound` that has a time unit is stored in seconds, because the preset's histogram and its unit are not
- * known yet.
+ * Marks a latency preset's `bound` as being in seconds if the user wrote it with a time unit, such as `500ms`. The
+ * value cannot be converted to the histogram's own unit yet, because the preset's histogram is not known at this point.
  */
 export const readBoundUnit = (metric: MapTree): { readonly boundUnit?: 's' } =>
   parseThresholdQuantity(getScalarText(metric, 'bound').trim())?.dimension === 'time' ? { boundUnit: 's' } : {};
@@ -98,8 +98,9 @@ export const findUnitByName = (text: string | null): MetricUnit | undefined => {
 export interface QueryUnit {
   readonly unit: MetricUnit;
   /**
-   * How the unit was determined. It is `proved` if the query divides part of a counter by its total, and `inferred` if
-   * it follows from the arithmetic and metric names.
+   * How the unit of the query's result was determined. `proved` means that the query divides part of a counter by its
+   * total. `declared` means that the metric's `unit` key sets it. `inferred` means that it follows from the query's
+   * arithmetic and metric names, and `guessed` that it is only their most common interpretation.
    */
   readonly source: 'proved' | 'declared' | 'inferred' | 'guessed';
   /** The unit inferred from the query and the unit declared in `unit`, if they disagree. */
@@ -107,8 +108,9 @@ export interface QueryUnit {
 }
 
 /**
- * Returns the unit of a metric's query, or null if it is ambiguous. A unit name in `unit` overrides the inferred unit.
- * A symbol does not, because `unit: "%"` is also allowed as a display label for a ratio with `max: 5%`.
+ * Returns the unit of a metric's query, or null if it is ambiguous. If the metric's `unit` key holds a name such as
+ * `percent`, it overrides the unit inferred from the query. A symbol such as `%` does not, because users may also set
+ * it only as a display label, for a query that returns a ratio and has `max: 5%`.
  */
 export const inferQueryUnit = (metric: MapTree, dimension: UnitDimension): QueryUnit | null => {
   const histogram = getScalarText(metric, 'histogram');

@@ -41,8 +41,8 @@ const formatDurationTypeError = ({ input }: RawSchemaIssue): string =>
     : `Expected a duration such as \`60s\`, got ${describeActualValue(input)}`;
 
 /**
- * Creates the error formatter for a field that expects a percentage or ratio. A wrong number gets a more specific
- * message than any other type.
+ * Creates the error formatter for a field that expects a percentage or ratio. If the rejected value is a number,
+ * `describeProblem` explains what is wrong with it. Any other type gets a generic "Expected …, got …" message.
  */
 const createNumberErrorFormatter =
   (expectation: string, describeProblem: (text: string) => string) =>

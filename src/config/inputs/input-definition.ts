@@ -17,11 +17,11 @@ export interface InputDefinition {
   readonly type: InputType;
   /** The default as the documentation shows it, which is `defaultValue` or `defaultDescription`. */
   readonly default: string | null;
-  /** The value that the input's reader uses if the input is unset, written as a user would write it. */
+  /** The value that is used if the input is unset, written as a user would write it. */
   readonly defaultValue: string | null;
   /**
-   * Describes, in Markdown, a default that is not a fixed value, because it is computed from other inputs, the cluster
-   * or the runner. No reader uses this text.
+   * Describes, in Markdown, a default that is computed from other inputs, the cluster or the runner. The text is only
+   * documentation, and is never parsed as the input's value.
    */
   readonly defaultDescription: string | null;
   /** The shortest valid value of a duration input. Null means `1s`. */
@@ -40,8 +40,9 @@ export interface InputDefinition {
   /** The valid values of a choice or boolean input, or null for other types. */
   readonly allowed: readonly string[] | null;
   /**
-   * The default in action.yml, which the runner fills in. Use it only for inputs that the config file cannot set,
-   * because it looks like an explicit input and would override the file.
+   * The input's default in action.yml, which the GitHub runner fills in. Use it only for inputs that the config file
+   * cannot set. The action cannot distinguish such a default from a value set in the workflow, so it would override the
+   * config file.
    */
   readonly actionDefault: string | null;
 }

@@ -318,7 +318,8 @@ const INPUT_TABLE = [
       defineInput({
         name: 'min-canary-replicas',
         type: 'number',
-        // If the input is unset, the spec has no minimum, and the pod count for a weight is rounded up to 1.
+        // The default of 1 is only documented, and is not stored in the spec. Without `min-canary-replicas`, the
+        // canary's pod count for a weight is rounded up to 1 anyway.
         defaultDescription: '1',
         example: '3',
         description: 'The minimum number of canary pods at every weight.',

@@ -3,8 +3,9 @@ import { findMapEntry, parseYaml, type Tree } from '../text/tree.ts';
 import { findClosestName, quoteUserValue } from '../text/words.ts';
 import { INPUT_NAMES } from './inputs.ts';
 
-// The GitHub runner passes a `with:` key and a job's `INPUT_*` environment variable in the same way (actions/runner
-// 02835c2, ActionRunner.cs). Only the workflow file shows which of the two an undeclared input is.
+// The GitHub runner passes a step's `with:` keys to an action as `INPUT_*` environment variables (actions/runner
+// 02835c2, ActionRunner.cs). An input that action.yml does not declare may therefore be a `with:` key, or an unrelated
+// `INPUT_*` variable of the job. Only the workflow file shows which it is.
 
 export interface ActionStepContext {
   /** The text of the workflow file, or the empty string if it is not in the workspace. */
@@ -36,8 +37,9 @@ export const listStepInputKeys = ({ workflow, job, action }: ActionStepContext):
 };
 
 /**
- * Returns true if an undeclared name must come from `with:`, such as `dry-run` or `private-cluster`. It must be a known
- * input of another tool and contain a hyphen, which a shell variable cannot.
+ * Returns true if an unknown input, such as `dry-run` or `private-cluster`, certainly comes from the step's `with:` and
+ * not from an `INPUT_*` variable of the job. Its name must be a known input of another deployment tool, and contain a
+ * hyphen, which shell variable names cannot.
  */
 export const isCertainlyStepInput = (name: string): boolean =>
   name.includes('-') && findInputAliasAdvice(name) !== null;
@@ -50,7 +52,10 @@ const suggestFixForUnknownInput = (name: string): string => {
   );
 };
 
-/** Builds the warning for undeclared inputs that may only be `INPUT_*` environment variables of the job. */
+/**
+ * Builds the warning for unknown inputs that are ignored, because they may just be unrelated `INPUT_*` environment
+ * variables of the job.
+ */
 export const formatIgnoredInputsWarning = (names: readonly string[]): string =>
   [
     `Ignoring unknown inputs: ${names.map((name) => quoteUserValue(name)).join(', ')}.`,

@@ -24,8 +24,9 @@ export const readAnalysisSpec = (reader: ConfigReader): AnalysisSpec => ({
 });
 
 /**
- * Reads a multiplier such as `3` or `3x`. Values below the smallest multiple that the analysis tests are rejected,
- * because they could never be proven and would block every release.
+ * Reads a multiple of stable's error rate, such as `3` or `3x`, below which the canary's error rate must be proven to
+ * stay. A value below the smallest multiple that the analysis tests is rejected, because that proof could never succeed
+ * and every release would be blocked.
  */
 const readMultiplierInput = (reader: ConfigReader, name: InputName): number | null => {
   const tree = getScalarInput(reader, name);

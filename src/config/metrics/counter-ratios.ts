@@ -17,7 +17,10 @@ export interface CounterRatio {
   readonly numeratorOutcome: ResponseOutcome | null;
   /** True if the numerator and denominator select the same series. */
   readonly isConstant: boolean;
-  /** Set if `by (…)` groups by the same label that filters the numerator, so that each group is divided by itself. */
+  /**
+   * The label that both filters the ratio's numerator and appears in its `by (…)`, or null. This is a mistake in the
+   * query, because each group is then divided by itself and the ratio is constant.
+   */
   readonly groupedFilterLabel: string | null;
 }
 
@@ -81,8 +84,8 @@ interface CounterTerm {
 }
 
 /**
- * Recognises a constant multiple of one selector's sum, rate or increase. `defaults` lists the values that are accepted
- * in an `or vector(…)` fallback.
+ * Recognises one side of a counter ratio: the sum, rate or increase of one selector, optionally multiplied by a
+ * constant. The expression may have an `or vector(N)` fallback if N is listed in `defaults`.
  */
 const parseCounterTerm = (expression: Expression | undefined, defaults: readonly number[]): CounterTerm | null => {
   if (expression === undefined) return null;
@@ -144,8 +147,8 @@ const parseCounterDivision = ({ args }: Expression): CounterRatio | null => {
   );
   const numeratorOutcome = otherOutcomes.length === 0 ? outcome : null;
   const groupedLabel = findFilterLabelInGrouping(numerator, numeratorMatchers);
-  // Grouping by a failure status is not reported. Such a group only exists while there are failures, so its presence is
-  // still a signal.
+  // An error ratio that is grouped by its own status label is not reported as a mistake, although each group is divided
+  // by itself. Such a group only exists while requests fail, so the query still detects failures.
   const groupedFilterLabel = numeratorOutcome === 'successes' || groupedLabel === 'le' ? groupedLabel : null;
   return {
     valueRange: [0, numerator.factor / denominator.factor],

@@ -25,7 +25,10 @@ export const warnOfInfrequentMeasurements = (
   }
 };
 
-/** `failure-limit` resets at each step, so it can never be exceeded if no step has more measurements than that. */
+/**
+ * Warns about a metric that may never fail, because even the longest step has time for no more measurements than its
+ * `failure-limit` tolerates. The count of failed measurements resets at each step.
+ */
 export const warnOfUnreachableFailureLimit = (
   metrics: readonly ConfiguredMetric[],
   longestStepMs: Ms,

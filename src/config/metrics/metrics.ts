@@ -269,7 +269,10 @@ const DEFAULT_REPLICA_LABELS: CountedSpec['replicaLabels'] = ['prometheus_replic
 
 // The syntax of a Prometheus label name: https://prometheus.io/docs/concepts/data_model/#metric-names-and-labels
 const PROMETHEUS_LABEL_NAME = /^[a-zA-Z_][a-zA-Z0-9_]*$/;
-/** These labels cannot be replica labels, because deduplicating on them would merge unrelated series. */
+/**
+ * These labels identify a series, so `replica-labels` must not list them. Deduplication ignores replica labels, and
+ * would then merge unrelated series.
+ */
 const SERIES_IDENTITY_LABELS = ['__name__', 'namespace', 'pod', 'container', 'instance', 'le'];
 
 /**

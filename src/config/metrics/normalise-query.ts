@@ -66,7 +66,7 @@ const fixQueryStringEscapes = (query: string): string => {
     ({ name, from }) => name === 'StringLiteral' && query.charAt(from) !== '`',
   );
   let text = query;
-  // The last string is replaced first, so that the offsets of the earlier ones stay valid.
+  // The query's string literals are rewritten from last to first, so that the offsets of the earlier ones stay valid.
   for (const { from, to } of literals.toReversed())
     text = text.slice(0, from) + doubleUnknownEscapes(text.slice(from, to)) + text.slice(to);
   return text;

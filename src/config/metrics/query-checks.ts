@@ -56,8 +56,8 @@ export const applyQuerySanityChecks = (
     reporter.reportIneffectiveGate(rule, locateKey(key), message);
   const warnings = new Map(problems.filter((problem) => !isError(problem)).map(({ rule, message }) => [message, rule]));
   for (const [message, rule] of warnings) warn(rule, `: ${message}`);
-  // A query that does not select by version is only a warning. Direct scraping separates the versions anyway, and other
-  // metrics may cover the canary.
+  // A query that reads the same data for canary and stable is only a warning. If the pods are scraped directly, the
+  // versions are separated anyway. Other metrics may also cover the canary.
   if (!Object.values(getMetricQueries(metric)).every(hasPerVersionPlaceholder))
     warn(
       'query-same-for-both-versions',

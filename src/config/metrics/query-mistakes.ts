@@ -51,13 +51,13 @@ const buildMatcherProbeQuery = (
   metric === null || matches('') ? {} : { probeQuery: `count({__name__=${JSON.stringify(metric)}, ${text}})` };
 
 /**
- * Matches a Grafana or shell variable such as `$namespace`. A `$` without braces later in a label value, as in
- * `/products/$id`, is an ordinary character.
+ * Matches an unexpanded Grafana or shell variable in a label value: `$namespace` at its start, or `${namespace}`
+ * anywhere. A later `$` without braces, as in `/products/$id`, is treated as an ordinary character.
  */
 const UNEXPANDED_VARIABLE = /^\$\{?([A-Za-z_]\w*)|\$\{([A-Za-z_]\w*)\}/;
 /**
- * Matches a variable in a regular expression. There, `$` anchors the end of the text, so a pattern with letters after
- * it can never match.
+ * Matches an unexpanded variable such as `$namespace` in the regular expression of a label matcher. There, `$` anchors
+ * the end of the text, so a pattern with letters after the `$` can never match.
  */
 const VARIABLE_IN_REGEX = /^[\w.*+/-]*\$\{?([A-Za-z_]\w*)[^|]*$/;
 
@@ -79,8 +79,9 @@ const checkUnexpandedVariable = (matcher: LabelMatcher, selector: SelectorExpres
 };
 
 /**
- * Detects a `-primary` or `-canary` suffix after a placeholder. Patterns with `|` are skipped, because another
- * alternative may match. Flagger's queries name a version in this way: https://github.com/fluxcd/flagger/issues/739
+ * Detects a label matcher such as `{{deployment}}-canary` or `{{service}}-primary`. It matches neither version, because
+ * the placeholder already expands to the version's full name. Patterns with `|` are skipped, because another
+ * alternative may match. The habit comes from Flagger's queries: https://github.com/fluxcd/flagger/issues/739
  */
 const checkFlaggerNameSuffix = (matcher: LabelMatcher, selector: SelectorExpression): QuerySemanticProblem | null => {
   const { operator, value } = matcher;
@@ -101,8 +102,8 @@ const findPlaceholderWithVersionSuffix = (value: string): string | null => {
 };
 
 /**
- * Detects a regular expression that is compared as a literal string. Pre-flight makes this an error if stable's series
- * show that the label holds status codes.
+ * Detects a label matcher that compares a regular expression as a literal string, such as `code="5.."`. This is a
+ * warning, which pre-flight turns into an error if stable's series show that the label holds status codes.
  */
 const checkRegexUsedAsLiteral = (matcher: LabelMatcher): QuerySemanticProblem | null => {
   const advice = suggestRegexMatcher(matcher);

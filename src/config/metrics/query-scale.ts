@@ -20,7 +20,7 @@ export type UnitDimension = 'ratio' | 'time' | 'bytes' | 'cores';
 export interface QueryScale {
   /** The value that the query returns for 100%, one second, one byte or one core. */
   readonly factor: number;
-  /** True if the expression does not prove the factor, and it is only the most common interpretation. */
+  /** True if the query does not prove its unit, and `factor` is only the most common interpretation of such a query. */
   readonly isGuess: boolean;
 }
 
@@ -57,8 +57,8 @@ export const inferQueryScale = (query: string, dimension: UnitDimension): QueryS
     (factor) => computedFactor !== null && roundOffFloatError(computedFactor) === factor,
   );
   if (exactFactor !== undefined) return { factor: exactFactor, isGuess: false };
-  // A small integer multiplier or divisor is not a unit conversion. It appears in the mean of two values, or in an
-  // Apdex score.
+  // If the query multiplies or divides by an integer from 2 to 9, that is not taken as a unit conversion. Such
+  // constants appear in the mean of two values, or in an Apdex score.
   const nearbyFactor = SUPPORTED_FACTORS[dimension].find(
     (factor) => computedFactor !== null && isSmallIntegerMultiple(computedFactor / factor),
   );

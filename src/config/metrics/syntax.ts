@@ -195,8 +195,9 @@ const describeDottedNameFix = (name: string, isLabel: boolean): string => {
 };
 
 /**
- * Suggests `{{window}}` for a Grafana variable, except in an `offset`. There it would shift the query to a time outside
- * the current step, so the advice is to remove the offset.
+ * Builds the error for an unexpanded Grafana variable in a query, and suggests `{{window}}` instead. If the variable
+ * follows `offset`, the advice is to remove the offset, because `offset {{window}}` would read data from outside the
+ * current step.
  */
 const describeGrafanaVariable = (before: string): string =>
   `Grafana variables are not expanded. ${/\boffset\s*-?\s*$/i.test(before) ? 'Remove this `offset`' : 'Use `{{window}}` for the range'}`;
@@ -233,8 +234,9 @@ const findPromqlSyntaxError = (top: SyntaxNode, query: string, sampleQuery: stri
 };
 
 /**
- * Checks where placeholders appear. Names must be inside a quoted label value, and `{{window}}` must not be. `{{pods}}`
- * is a regular expression, so it needs `=~` or `!~`.
+ * Finds placeholders in the wrong part of a PromQL query. `{{window}}` is a duration and must not be quoted. All
+ * others, such as `{{deployment}}`, must be inside a quoted label value. `{{pods}}` expands to a regular expression, so
+ * it also needs `=~` or `!~`.
  */
 const findMisplacedPlaceholders = (top: SyntaxNode, query: string): readonly PromqlProblem[] => {
   const problems: PromqlProblem[] = [];

@@ -71,8 +71,8 @@ export const listUnitWarnings = (fields: MetricFields): readonly RuleWarning[] =
 };
 
 /**
- * Returns the thresholds as the user wrote them, and the ranges of stable's value that would show that their unit
- * conversion is wrong.
+ * Returns a metric's `min` and `max` as the user wrote them with a unit, such as `5%` or `500ms`. Also returns checks
+ * for pre-flight, which use stable's actual value to detect that a threshold was converted to the wrong unit.
  */
 export const buildThresholdConversions = (fields: MetricFields): Pick<MeasuredSpec, 'written' | 'stableChecks'> => {
   const thresholds = listThresholdsWithUnits(fields, ['min', 'max']);
@@ -84,10 +84,14 @@ export const buildThresholdConversions = (fields: MetricFields): Pick<MeasuredSp
 };
 
 /**
- * A real ratio can exceed 1 slightly, because `rate` extrapolates and resource usage can exceed the resource request.
+ * If stable's value is above this limit, the query is assumed not to return a ratio. The limit is above 1, because
+ * `rate` extrapolates and resource usage can exceed the resource request.
  */
 const MAX_PLAUSIBLE_RATIO = 2;
-/** A factor of 30 is about halfway between seconds and milliseconds on a logarithmic scale. */
+/**
+ * If stable's value is more than this many times a threshold in seconds, the query probably returns milliseconds. 30 is
+ * about halfway between 1 and 1,000 on a logarithmic scale.
+ */
 const UNIT_MISMATCH_FACTOR = 30;
 
 const buildUnitSanityChecks = (threshold: ThresholdWithUnit): readonly StableCheck[] => {
@@ -109,7 +113,8 @@ const buildUnitSanityChecks = (threshold: ThresholdWithUnit): readonly StableChe
     case 'ratio':
       return buildCheck('error', MAX_PLAUSIBLE_RATIO * Math.max(1, value), null);
     case 'percent':
-      // Stable would fail the threshold as a percentage, but meet it as a ratio.
+      // With `min: 99%`, a stable value such as 0.995 shows that the query returns a ratio and not a percentage. Stable
+      // itself would fail the threshold of 99, but would meet 0.99.
       return key === 'min' && value > 0.01 ? buildCheck('error', value, 1) : [];
     // A suspected wrong time unit is only a warning, because stable may really be that fast, or that slow during an
     // incident.

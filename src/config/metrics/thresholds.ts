@@ -58,8 +58,8 @@ export const readQueryThresholds = (fields: MetricFields): QueryThresholds => {
 };
 
 /**
- * Advises moving a comparison out of the query and into `min` or `max`. Both are suggested, because an alert's
- * comparison describes failure and a success condition's describes success.
+ * Advises moving a comparison such as `> 5` out of the query and into `min` or `max`. Both keys are suggested, because
+ * the comparison may describe failure, as in an alerting rule, or success.
  */
 const suggestThresholdFromComparison = (query: string): string => {
   const expression = parsePromql(query) ?? undefined;

@@ -131,8 +131,8 @@ const checkThresholdAgainstValueRange = (
   if (!passesAlways && maxValue >= lower && minValue <= upper) return null;
   const key = max === null || maxValue < lower ? 'min' : 'max';
   const message = `The query returns values from ${minValue} to ${maxValue}, so with \`${key}: ${key === 'min' ? min : max}\` no version can ${passesAlways ? 'fail' : 'pass'}. Check the threshold and the parentheses. An error percentage is \`(1 - successes / all) * 100\``;
-  // An unreachable threshold on a plain percentage is only a warning, because `max: 100` is a way to report a value
-  // without gating on it.
+  // If the query returns a plain ratio or percentage, an unreachable threshold is only a warning. Users may set `max:
+  // 100` on purpose, to report a value that never fails the canary.
   return { key, message, isCertain: getRatioFullScale(ratio) === null };
 };
 
@@ -166,7 +166,8 @@ const checkFilteringComparison = (
   if (!isAbove && !isBelow) return null;
   const [key, limit] = isAbove ? (['max', max] as const) : (['min', min] as const);
   const letsLimitThrough = comparedValue === limit && operator?.endsWith('=') === true;
-  // `errors >= 0` with `max: 0` is valid, because the healthy value 0 still passes the comparison.
+  // The query `errors >= 0` with `max: 0` is not a mistake. Its comparison keeps the healthy value 0, so a healthy
+  // version still has data.
   if (letsLimitThrough && comparedValue === 0) return null;
   const message = `The comparison with ${comparedValue} filters out healthy values, so a healthy version has no data. Remove it from the query and rely on \`${key}\``;
   return { key, message, isCertain: !letsLimitThrough };

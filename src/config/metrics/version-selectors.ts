@@ -16,13 +16,16 @@ import { quoteUserValue } from '../text/words.ts';
 import { getMetricQueries } from './query-checks.ts';
 import { hasPerVersionPlaceholder } from './syntax.ts';
 
-/** A condition that any value meets. If the query returns a value at all, its selector matches stable's series. */
+/**
+ * A pre-flight condition that is met if the query returns any value for stable, which shows that its selector matches
+ * stable's series.
+ */
 const ANY_VALUE: StableCheck['when'] = { above: -Number.MAX_VALUE, upTo: null };
 
 /**
- * Reports queries that cannot see the canary on its own. For example, `app="web"` finds no canary errors, because
- * canary pods have a different `app` value. If another metric selects by version, this is only a warning, because the
- * query is still a valid gate on the whole service.
+ * Reports queries that do not measure the canary separately from stable. For example, `app="web"` finds no canary
+ * errors, because canary pods have a different `app` value. If another metric does select by version, this is only a
+ * warning, because the query can still check the health of the whole service.
  */
 export const applyVersionSelectorChecks = (
   metrics: readonly ConfiguredMetric[],
@@ -50,7 +53,10 @@ export const applyVersionSelectorChecks = (
   });
 };
 
-/** Explains why a query cannot see the canary on its own, in a text that follows the metric's name. */
+/**
+ * Explains why a query does not measure the canary separately from stable, or returns null. The text is worded to
+ * follow the metric's name in a message.
+ */
 const findVersionSelectorProblem = (query: string, deployment: string): string | null => {
   const stableOnlyMatcher = findStableOnlyMatcher(query, deployment);
   if (stableOnlyMatcher !== null)
@@ -99,7 +105,8 @@ const listDeploymentNameMatchers = (query: string, deployment: string): readonly
 };
 
 /**
- * Only offsets of an hour or more are reported, because canary pods may run long enough to have data for shorter ones.
+ * A PromQL `offset` of at least this length is reported, because it reads a time before the canary pods existed.
+ * Shorter offsets are not reported, because the pods may run long enough to have data for them.
  */
 const MIN_LONG_OFFSET_MS = 3_600_000;
 

@@ -24,8 +24,8 @@ interface CloudHost {
 const AWS_REGION_PATTERN = '[a-z]{2,4}(?:-[a-z]+){1,2}-\\d{1,2}';
 
 /**
- * Host names are matched for each AWS service, never by a whole domain. Anyone can get a host under amazonaws.com,
- * googleapis.com or azure.com.
+ * The host name patterns of the AWS services that can be metrics providers. A whole domain is never trusted with
+ * credentials, because anyone can get a host under amazonaws.com, googleapis.com or azure.com.
  */
 const AWS_SERVICE_HOSTS: readonly (readonly [service: string, host: RegExp])[] = [
   ['aps', new RegExp(`^aps-workspaces(?:-fips)?\\.(${AWS_REGION_PATTERN})\\.(.+)$`)],
@@ -210,8 +210,8 @@ export interface AuthTarget extends Omit<CloudHost, 'cloud'> {
   readonly url: string;
   readonly headers?: readonly Header[];
   /**
-   * Set for a metrics provider that always needs cloud authentication. It is used even without a login input, unless
-   * the headers already hold credentials.
+   * The cloud whose authentication this metrics provider always needs, if any. That authentication is used even without
+   * a login input such as `store-login`, unless the headers include `Authorization`.
    */
   readonly cloud?: Cloud;
 }
@@ -247,8 +247,8 @@ const resolveDefaultCloudAuth = (
 ): CloudAuthSettings | null => {
   if (hasAuthorizationHeader(target)) return null;
   if (target.cloud !== undefined) return { cloud: target.cloud, values: new Map() };
-  // There is no warning for an Amazon OpenSearch domain, because it may allow unauthenticated access from its own
-  // network.
+  // An Amazon OpenSearch domain gets no warning about missing authentication, because it may allow unauthenticated
+  // access from its own network.
   if (host !== null && host.service !== 'es')
     reader.warn(
       'provider-auth-missing',
@@ -265,7 +265,8 @@ const listAuthTargetProblems = (
 ): readonly string[] => {
   const input = `\`${target.input}\``;
   const hostCloud = host?.cloud ?? cloud;
-  // A mismatched cloud is only a warning for an unknown host, which may be a proxy with its own authentication.
+  // The login input may name a different cloud than the metrics provider usually needs. If the URL is not a known cloud
+  // endpoint, that is only a warning, because the host may be a proxy with its own authentication.
   if (host === null && target.cloud !== undefined && target.cloud !== cloud)
     reader.warn(
       'provider-auth-other-cloud',

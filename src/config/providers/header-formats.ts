@@ -25,8 +25,8 @@ const [TYPE_KEY, CREDENTIALS_KEY] = [buildYamlKeyRegex('type'), buildYamlKeyRege
 /** Matches a parent key such as `headers:`, which users copy along with the headers from a chart or config file. */
 const PARENT_KEY_LINE = /^(?:(?:http|custom|extra)?_?headers|basic_?auth):$/i;
 /**
- * Matches curl's `-u USER:PASSWORD`. It also matches a bare `USER:PASSWORD` if the user is a number, as in Grafana
- * Cloud, because that is unlikely to be a header name.
+ * Matches a line with curl's `-u USER:PASSWORD`. A bare `USER:PASSWORD` looks like a header, so it only matches if the
+ * user is a number, as in Grafana Cloud. A number is unlikely to be a header name.
  */
 const USER_PASSWORD_LINE = /^(?:(?:-u|--user)[\s=]+["']?([^\s"':]+:[^\s"']+)["']?|(\d+:[^\s:]+))$/;
 /** Matches `-u USER:PASSWORD` among other curl options. */

@@ -12,9 +12,9 @@ import { isScrapeOff, SCRAPE_OFF } from './scrape.ts';
 const SCRAPE_INPUTS: readonly InputName[] = ['scrape', 'scrape-router'];
 
 /**
- * Returns true if a source input is set to anything but exactly `off`. A malformed value counts as set. So does
- * `scrape: false`, although it scrapes nothing, because a release whose metrics may lack data succeeds with it and must
- * not be rejected.
+ * Returns true if a metrics source input, such as `prometheus` or `scrape`, is set to anything but exactly `off`. A
+ * malformed value counts as enabled. `scrape: false` counts too, although it scrapes nothing. A release whose metrics
+ * tolerate missing data can succeed with that setting, so it must not be rejected for having no source.
  */
 const isSourceEnabled = (reader: ConfigReader, name: InputName): boolean =>
   reader.getInput(name) !== null && getScalarInput(reader, name)?.text.trim() !== SCRAPE_OFF;

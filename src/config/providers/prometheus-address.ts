@@ -35,8 +35,8 @@ const addMissingScheme = (text: string): string => {
 /** Matches a Prometheus UI link copied from a browser: `/graph?g0.expr=…`, or `/query?g0.expr=…` in Prometheus 3. */
 const QUERY_UI_PAGE = /\/(?:graph|query)\?g0\./;
 /**
- * Matches UI pages of Prometheus, Thanos and VictoriaMetrics, and Prometheus's probe paths. None of these is treated as
- * a path prefix.
+ * Matches the URL paths of UI pages in Prometheus, Thanos and VictoriaMetrics, and of Prometheus's probes. Such a path
+ * is removed from the user's URL, instead of being used as the server's path prefix.
  */
 const UI_PAGE_PATH =
   /\/(?:graph|alerts|rules|targets|service-discovery|tsdb-status|stores|vmui|federate|-\/(?:ready|healthy))$/;
@@ -111,8 +111,9 @@ const findUrlSchemeWarning = (rawUrl: string): string | null => {
 };
 
 /**
- * Warns about a URL path that looks like a UI page or a remote write endpoint, because it might be the server's path
- * prefix instead. A path under `/api/v1` is unambiguous and needs no warning.
+ * Warns if the path of a Prometheus URL looks like a UI page or a remote write endpoint. Such a path is removed or
+ * rewritten, which would be wrong if it is really the server's path prefix. A path under `/api/v1` is unambiguous and
+ * needs no warning.
  */
 const findUrlPathWarning = ({ pathname, search }: URL): string | null => {
   const path = pathname.replace(/\/+$/, '');
@@ -169,8 +170,8 @@ const quoteUrlIfSafe = (text: string, fallback: string): string =>
   SAFE_TO_QUOTE.test(text) ? quoteUserValue(text) : fallback;
 
 /**
- * Parses the path of a `service://` URL. It is appended to the API server's proxy path, so a path that could escape the
- * Service returns null.
+ * Parses the path of a `service://` URL, which is later appended to the API server's proxy path for that Service.
+ * Returns null for a path with `..` or similar, which could reach other endpoints of the API server.
  */
 const parseServiceProxyPath = (text: string): string | null => {
   const { pathname, search } = new URL(text, 'http://service');

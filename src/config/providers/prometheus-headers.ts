@@ -7,8 +7,8 @@ export type Header = readonly [name: string, value: string];
 
 // An HTTP header name must be a token, as defined in https://www.rfc-editor.org/rfc/rfc9110#name-tokens
 const HEADER_NAME = /^[!#$%&'*+.^_`|~0-9A-Za-z-]+$/;
-// Matches a leading quote or dash left over from an unrecognised format, which would otherwise become part of the
-// header name.
+// Matches a quote or dash at the start of a header line, left over from a pasted format that was not recognised.
+// Without this check, the character would become part of the header name.
 const LEFTOVER_SYNTAX = /^(?:['"`]|-)/;
 // The HTTP client manages these headers itself. A user's value would break requests or allow request smuggling.
 const RESERVED_HEADERS = ['host', 'connection', 'content-length', 'transfer-encoding', 'upgrade', 'te', 'trailer'];
@@ -96,8 +96,8 @@ const extractHeaderName = (line: string): string =>
     .toLowerCase();
 
 /**
- * Lists warnings for header values that look like placeholders, and for lines that are valid headers but are
- * interpreted as another format.
+ * Lists warnings for header values that look like placeholders. Also warns about lines such as `username: admin`, which
+ * look like a header but are read as credentials or as the name of another header.
  */
 export const listHeaderWarnings = (text: string): readonly string[] => {
   const rawLines = text.split('\n');

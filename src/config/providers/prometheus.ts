@@ -93,8 +93,9 @@ export const readPrometheusSpec = (reader: ConfigReader): PrometheusSpec | null 
   if (address.kind === 'url' && sendsCredentialsUnencrypted(address.url, requestHeaders)) {
     reader.warn('credentials-over-http', 'Credentials are sent to `prometheus` unencrypted, over `http://`');
   }
-  // Sending headers to a URL from the config file is an error for other providers. For Prometheus it is only a warning,
-  // for compatibility with the action's first release.
+  // A pull request can change a URL in the config file, and so redirect the headers. For other metrics providers,
+  // sending headers to such a URL is an error. For Prometheus it is only a warning, to stay compatible with the first
+  // version of this action.
   if (address.kind === 'url' && urlInput?.source === 'file' && headers.length > 0)
     reader.warn(
       'credentials-to-file-address',

@@ -18,8 +18,8 @@ export const readMetricSources = (reader: ConfigReader): SourcesSpec => ({
 });
 
 /**
- * Reads the metric sources for a command on an existing rollout. Prometheus is dropped if its headers or CA are
- * invalid, because requests would otherwise fail much later, at the provider.
+ * Reads the metric sources for a command that acts on an existing rollout. If the Prometheus headers or CA are invalid,
+ * Prometheus is treated as not configured. Keeping it would only make its queries fail much later.
  */
 export const readValidMetricSources = (reader: ConfigReader): SourcesSpec => {
   let isValid = (['prometheus', 'prometheus-ca'] as const).every(

@@ -19,8 +19,8 @@ export interface ConfigReader extends ConfigReporter {
   /** Returns null if the input is set neither in the workflow nor in the config file. */
   readonly getInput: (name: InputName) => InputValue | null;
   /**
-   * Returns true if the input may have been set in text that could not be read, such as an invalid config file. The
-   * input must then not be reported as missing.
+   * Returns true if the user may have set the input somewhere that could not be parsed, such as an invalid config file.
+   * The input must then not be reported as missing.
    */
   readonly isPossiblyUnread: (name: InputName) => boolean;
   readonly readWorkspaceFile: (path: string) => WorkspaceFileResult;
@@ -144,7 +144,10 @@ export const readChoiceInput = <Name extends InputNameWith<{ allowed: readonly s
 export const readBooleanInput = (reader: ConfigReader, name: InputNameWith<{ type: 'boolean' }>): boolean =>
   readChoiceInput(reader, name) === 'true';
 
-/** Returns true if the input is unset, and cannot be in text that could not be read either. */
+/**
+ * Returns true if the input is certainly unset: it has no value, and there is no unreadable config file or other
+ * unparsed text that might set it.
+ */
 export const isInputCertainlyUnset = (reader: ConfigReader, name: InputName): boolean =>
   reader.getInput(name) === null && !reader.isPossiblyUnread(name);
 

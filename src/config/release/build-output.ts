@@ -26,7 +26,8 @@ export const extractImagesFromJson = (text: string): readonly string[] | null =>
       imageLines.push(`${name}=${image}`);
       continue;
     }
-    // The name of a single bake target is not used as a container name, because it may just be `default`.
+    // If the output of docker/bake-action has only one target, its name is not used as a container name, because it may
+    // just be `default`.
     const prefix = members.length === 1 ? '' : `${name}=`;
     for (const builtImage of extractImagesFromBuildMetadata(value) ?? []) imageLines.push(`${prefix}${builtImage}`);
   }

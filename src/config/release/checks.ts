@@ -26,7 +26,7 @@ const readWorkflowChecks = (trees: readonly MapTree[], reader: ConfigReader): re
 
 interface TestKind {
   readonly key: string;
-  /** The word for this kind of check at the start of a message. */
+  /** The name of this kind of check, capitalised to start an error message. */
   readonly title: string;
   readonly minTimeoutMs: Ms;
   readonly resolveFile: (text: string, place: SourcePosition, reader: ConfigReader) => string;

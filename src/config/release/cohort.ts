@@ -10,13 +10,14 @@ import { quoteUserValue } from '../text/words.ts';
 /** Matches `header x-canary=always`, and also the HTTP or YAML style `header: x-canary: always`. */
 const COHORT_SYNTAX = /^(?:(header|cookie)\b\s*:?\s*)?([^\s:=]+)\s*(?:[:=]\s*(.+))?$/i;
 /**
- * The default header or cookie value is `always`, because ingress-nginx expects it. All routers then behave the same.
+ * The value that `preview` and `match` look for in a header or cookie if the user gives none. ingress-nginx expects
+ * `always`, so the same default is used for every router.
  */
 const DEFAULT_COHORT_VALUE = 'always';
 const COHORT_FORMAT_HINT = 'Use `header x-canary=always` or `cookie canary=always`';
 /**
- * These headers cannot select the canary. Proxies remove or rewrite them, and the value of `authorization` would be
- * printed in reports.
+ * `preview` and `match` cannot use these headers to select requests for the canary. Proxies remove or rewrite them, and
+ * the value of `authorization` would be printed in reports.
  */
 const RESERVED_HEADERS = ['authorization', 'connection', 'content-length', 'host', 'te', 'upgrade'];
 /** HTTP clients send these headers automatically, so a match on one may select more requests than intended. */

@@ -1,4 +1,4 @@
-// The rules between the inputs of a release. Each input has already been parsed on its own.
+// Checks the inputs of a release for conflicts with each other. Each input has already been parsed on its own.
 
 import type { SourcesSpec } from '../../model/providers-spec.ts';
 import type { ConfiguredMetric } from '../../model/spec.ts';
@@ -37,7 +37,8 @@ export const checkInputCombinations = (reader: ConfigReader, inputs: ReleaseInpu
   warnOfDryRunMode(reader, inputs);
   rejectSelfComparingMetrics(reader, inputs);
 
-  // Flagger and Argo Rollouts have their own steps, so these rules do not apply to their releases.
+  // Flagger and Argo Rollouts define their own steps, so the checks that depend on this action's steps are skipped for
+  // their releases.
   if (steps !== null && reader.hasExternalController !== true) {
     const intervals = steps.map((step) => step.intervalMs);
     rejectStepsExceedingTimeout(steps, timeoutMs, reader);
@@ -80,11 +81,13 @@ const warnOfDryRunMode = (reader: ConfigReader, { metrics, judgement }: ReleaseI
 };
 
 /**
- * Rejects the metrics if every deciding one reads the same counters for canary and stable, because any version would
- * then pass. A `ceiling` does not help, because it only applies while stable is below it.
+ * Rejects the metrics if all of those that can trigger a rollback read the same counters for canary and stable. Such a
+ * metric compares the data with itself, so any version would pass. An error rate `ceiling` does not help: it only
+ * applies while stable is below it, and here stable has the same value as the canary.
  */
 const rejectSelfComparingMetrics = (reader: ConfigReader, { metrics, sources, judgement }: ReleaseInputs): void => {
-  // Such metrics are accepted with `scrape`, because direct scraping separates canary from stable anyway.
+  // With `scrape`, a metric does not need to select by version, because scraping the pods directly separates canary
+  // from stable anyway.
   if (metrics === null || sources.scrape !== null || judgement.mode === 'dry-run') return;
   const decidingMetrics = metrics.filter(({ dryRun }) => !dryRun);
   const [firstMetric] = decidingMetrics;
@@ -138,7 +141,8 @@ const rejectAllTrafficWithPromoteAtLastStep = (
   reader: ConfigReader,
   { steps, splitBy, conduct, surroundings }: ReleaseInputs,
 ): void => {
-  // With `route: replicas`, stable is always updated in place, so `promote-at: last-step` adds no conflicts.
+  // `route: replicas` is exempt from this check. It always updates stable while stable serves traffic, so `promote-at:
+  // last-step` changes nothing there.
   if (surroundings.promoteAt !== 'last-step' || steps === null || splitBy === 'replicas') return;
   const weights = steps.map(({ weight }) => weight);
   if (conduct.until?.kind === 'promotion')

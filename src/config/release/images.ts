@@ -110,8 +110,8 @@ export const readImageInput = (
   for (const warning of images.flatMap(({ image }) => findImageWarning(image) ?? []))
     warn('image-name-suspect', warning);
   if (images.length !== parts.length) {
-    // Missing container names are only reported if some line has one, because lines without any may be tags of one
-    // image.
+    // Images without a container name are only reported if another line has `container=`. If no line has it, the lines
+    // may be several tags of one image, which is valid.
     if (parts.some(({ text }) => text.includes('='))) reportAmbiguousContainers(entries, report);
     return null;
   }
@@ -135,8 +135,8 @@ const describeTruncatedTag = (image: string): string =>
   `The tag of ${quoteUserValue(image)} ends with ${quoteUserValue(image.slice(-1))}. Check whether a variable after it is empty`;
 
 /**
- * Keeps one image for each repository. If several repositories remain, they are later matched against the Deployment's
- * current images. Returns null if one repository has two digests.
+ * Keeps only the most immutable tag of each image repository. If several repositories remain, they are later assigned
+ * to the containers that already use them. Returns null if one repository has two digests.
  */
 const selectOneTagPerRepository = (
   images: readonly string[],
@@ -216,8 +216,8 @@ const areTagsOfOneImage = (images: readonly string[]): boolean => {
 };
 
 /**
- * The kinds of image reference, from immutable to most mutable. The most immutable one is released, because pods that
- * start later must pull the same image.
+ * The kinds of image reference, from a digest to the most mutable tag. If `image` lists several tags of one image, the
+ * most immutable is released, because pods that start later must pull the same image.
  */
 const TAG_PREFERENCES: readonly ((image: string) => boolean)[] = [
   (image) => getImageDigest(image) !== null,

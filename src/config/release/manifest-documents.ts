@@ -18,8 +18,8 @@ import { appendKeyPath, quoteUserValue } from '../text/words.ts';
 /** The size limit for a manifest file. Even the `kustomize build` output of a large application is far smaller. */
 const MAX_TEXT_BYTES = 1024 * 1024;
 /**
- * The size limit after YAML aliases are expanded. It is lower than for `apply`, because the Deployment is saved with
- * the rollout state.
+ * The size limit for `manifest` after its YAML aliases are expanded. The limit is lower than for the `apply` input,
+ * because the manifest's Deployment is saved with the rollout state.
  */
 const MAX_EXPANDED_BYTES = 4 * MAX_TEXT_BYTES;
 const RENDER_HINT = '. The file contains `{{ }}`. Render the template first, for example with `helm template`';
@@ -193,7 +193,8 @@ const identifyManifestObject = (
     const hint = kind === 'Kustomization' ? describeWrongFileType({ resources: [] }) : '';
     return reject(['metadata'], `The ${quoteUserValue(kind)} has no \`metadata.name\`${hint}`);
   }
-  // A namespace that is a map is rejected, because ignoring it would send the release to the default namespace.
+  // If `metadata.namespace` is a map instead of a string, the Deployment is rejected. Ignoring the value would send the
+  // release to the default namespace.
   if (kind === 'Deployment' && isRecord(metadata['namespace']))
     return reject(['metadata', 'namespace'], 'The namespace is not a string');
   return ok({ content: fields, kind, name, namespace: asString(metadata['namespace']), locate: at });

@@ -56,7 +56,8 @@ const MAX_FOLDER_FILES = 100;
 /** A folder with a Chart.yaml is a Helm chart: https://helm.sh/docs/topics/charts/#the-chart-file-structure */
 const CHART_FILE = /(?:^|\/)Chart\.yaml$/;
 /**
- * A kustomization may pull in a Deployment from outside its folder, so such a folder is never reported as having none.
+ * Matches a kustomization file. A folder with such a file is never reported as having no Deployment, because the
+ * kustomization may include one from outside the folder.
  */
 const KUSTOMIZATION_FILE = /(?:^|\/)kustomization\.ya?ml$/;
 

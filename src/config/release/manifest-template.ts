@@ -89,8 +89,9 @@ const listContainerNames = (podSpec: UnknownRecord): ContainerNames => {
 };
 
 /**
- * Assigns each unnamed image to the only container that uses its repository, as is done without a manifest. A copy of
- * an assigned image in another registry is dropped.
+ * Assigns each image that has no container name to the only container that uses the same repository, as a release
+ * without a manifest does. A leftover image is dropped if it has the same last path segment as an assigned one, because
+ * it is taken to be a copy in another registry.
  */
 const assignImagesByRepository = (images: readonly ImageChange[], podSpec: UnknownRecord): readonly ImageChange[] => {
   const containers = asArray(podSpec['containers']).map(asRecord);
@@ -206,8 +207,9 @@ const reportNonStringLabelsAndAnnotations = (template: UnknownRecord, report: Re
 };
 
 /**
- * Reports `matchLabels` that the pod template's labels do not satisfy. The API server would reject this too, but only
- * after all other checks. `matchExpressions` are left to the API server.
+ * Reports a Deployment's `matchLabels` that its pod template's labels do not satisfy. The API server would reject the
+ * mismatch too, but the user would only learn of it after all other pre-flight checks. `matchExpressions` are not
+ * checked here.
  */
 const reportSelectorMismatch = (spec: UnknownRecord, template: UnknownRecord, report: ReportAtPath): void => {
   const matchLabels = asRecord(asRecord(spec['selector'])['matchLabels']);
@@ -259,7 +261,8 @@ const reportMisplacedOrMistypedFields = (
     for (const key of keys.filter((field) => fields[field] != null))
       report([...path, key], `${quoteUserValue(key)} is not a valid field here. Indent it under \`${parentPath}\``);
   }
-  // An empty map in place of a list is left to the API server, because chart values often use `{}` to mean none.
+  // An empty map (`{}`) where the pod template needs a list is not reported here, because Helm chart values often use
+  // `{}` to mean none. The API server decides whether to accept it.
   for (const key of LIST_FIELDS.filter((field) => isRecord(fields[field]) && Object.keys(fields[field]).length > 0))
     report([...path, key], `${quoteUserValue(key)} must be a list, but is a map. Start each entry with \`- \``);
   for (const key of MAP_OR_LIST_FIELDS.filter((field) => typeof fields[field] === 'string'))

@@ -101,14 +101,17 @@ const resolveRouteKind = (
   const unsupportedRoute = catalog.wordsInstead.find(({ words }) => words.includes(word));
   const kinds = findRouteKindsByName(word, catalog);
   const [kind, ...otherKinds] = kinds;
-  // A Kubernetes kind takes precedence over a router's alias, so `service` means the core Service and not Knative's.
+  // A word that users often put in `route` by mistake gets its advice, unless it is a supported route's alias or
+  // includes an API group. A bare `service` therefore means the core Service, which is rejected, and not a Knative
+  // Service.
   const isExplicitKind = kind !== undefined && (kind.aliases.includes(word) || word.includes('.'));
   if (unsupportedRoute !== undefined && !isExplicitKind)
     return problem(`${quoteUserValue(word)} is not a supported route: ${unsupportedRoute.advice}`);
   if (kind === undefined) return problem(describeUnknownRouteKind(word, catalog));
   if (otherKinds.length === 0) return ok(kind);
   if (name === undefined) return problem(describeAmbiguousRouteKind(word, kinds));
-  // If several routers use this kind, the router is determined later from the class of the object in the cluster.
+  // If several routers use the same kind, such as Ingress, the router is determined later from the object's class in
+  // the cluster.
   const genericKind = kind.kind.toLowerCase();
   return ok({ ...kind, aliases: [genericKind], router: genericKind });
 };

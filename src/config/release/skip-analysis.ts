@@ -7,15 +7,18 @@ import { type ConfigReader, readTextInput } from '../reader/fields.ts';
 import { MS_PER_SECOND } from '../text/durations.ts';
 
 /**
- * With `skip-analysis`, these inputs are ignored and not rejected, so that one workflow or config file serves both
- * cases. `strategy` is still read, because blue-green can work without a route.
+ * `skip-analysis` ignores these inputs instead of rejecting them, so that one workflow or config file works both with
+ * and without analysis. `strategy` is still read, because blue-green can work without a route.
  */
 const SKIPPED_INPUTS: readonly InputName[] = [
   ...(['weights', 'interval', 'steps', 'keep-stable', 'canary-replicas', 'min-canary-replicas'] as const),
   ...(['metrics', 'require-evidence', 'min-requests', 'scrape'] as const),
   ...(['checks', 'mirror', 'preview', 'match', 'match-for', 'sticky'] as const),
 ];
-/** These inputs are ignored along with their related inputs, such as `prometheus-headers`. */
+/**
+ * `skip-analysis` ignores these inputs, and every input whose name starts with one of them, such as
+ * `prometheus-headers`.
+ */
 const SKIPPED_INPUT_FAMILIES: readonly InputName[] = ['prometheus', 'store', 'load'];
 
 const isIgnoredBySkipAnalysis = (reader: ConfigReader, name: InputName): boolean => {

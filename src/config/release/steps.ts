@@ -83,7 +83,8 @@ export const resolveSelectorSwitchFallback = (
   steps: readonly StepSpec[] | null,
 ): Pick<Spec, 'fallsBackToSelector'> => {
   const needsRouter = INPUTS_NEEDING_ROUTER.some((name) => reader.getInput(name) !== null);
-  // With default weights, a last weight of 100 means that the strategy is blue-green.
+  // If the user sets neither `weights` nor `steps`, only the blue-green strategy ends at weight 100. The last weight
+  // therefore identifies the strategy.
   return route === null && !needsRouter && steps?.at(-1)?.weight === ALL_TRAFFIC ? { fallsBackToSelector: true } : {};
 };
 
@@ -173,8 +174,8 @@ const buildStepsFromWeights = (reader: ConfigReader, splitBy: SplitBy): readonly
 };
 
 /**
- * Rejects `keep-stable` without blue-green. It is tolerated in a shared config file if the workflow overrides
- * `strategy`, because other releases may need it.
+ * Rejects `keep-stable` unless the strategy is blue-green. There is no error if `keep-stable` comes from the config
+ * file and the workflow overrides `strategy`, because other releases that share the file may need it.
  */
 const rejectKeepStableWithoutBlueGreen = (reader: ConfigReader): void => {
   const keepStableInput = reader.getInput('keep-stable');
@@ -203,8 +204,9 @@ const readStepsInput = (stepsInput: InputValue, reader: ConfigReader): readonly 
 };
 
 /**
- * Suggests merging repeated weights into one longer step. They are common in steps copied from Argo Rollouts, which has
- * a step for each pause, and dropping them would lose their duration.
+ * Returns an error that suggests merging consecutive steps of the same weight into one longer step, or null. Such steps
+ * are often copied from Argo Rollouts, which has a step for each pause. Simply dropping the repeats would shorten the
+ * time at that weight.
  */
 const findRepeatedWeightProblem = (steps: readonly StepSpec[]): string | null => {
   const weights = steps.map(({ weight }) => weight);

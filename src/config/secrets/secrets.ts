@@ -134,8 +134,9 @@ export const listInputSecrets = (inputs: Inputs): readonly string[] => {
 };
 
 /**
- * Selects the secrets whose substrings are masked too. A one-line kubeconfig and a webhook URL are only masked as a
- * whole, because they contain public names. Their credentials are listed separately.
+ * Selects the secrets that are also masked where only a part of them is printed. A one-line kubeconfig and a webhook
+ * URL are left out, because they contain public names that must stay readable. The credentials inside them are masked
+ * as separate secrets.
  */
 export const selectSecretsForSubstringMasking = (secrets: readonly string[]): readonly string[] =>
   secrets.filter((secret) => !/^(?:\{|https?:\/\/)/.test(secret) && !isPlainKubeconfig(secret));

@@ -72,13 +72,15 @@ const TOKEN_CANDIDATE = /[!?#$&]?[A-Za-z0-9+/=_%.-]{12,}[!?#$&]?/g;
 const MIN_RANDOM_LENGTH = 12;
 const MIN_TRANSITIONS = 3;
 /**
- * Changes of character class that are rare in names and frequent in random strings. Each has the largest average gap,
- * in characters, at which a string still counts as random.
+ * Patterns that distinguish a random secret from a name. Each matches a change of character class, such as letter to
+ * digit, that is rare in names. A string counts as random if it has one such change at least every `maxAverageGap`
+ * characters on average.
  */
 const CHARACTER_TRANSITIONS: readonly (readonly [transition: RegExp, maxAverageGap: number])[] = [
   // Matches a capital that does not start a word, or a change between letters and digits.
   [/(?<=[a-z])[A-Z](?![a-z]{2})|(?<=[A-Za-z])\d|(?<=\d)[A-Za-z]/g, 8],
-  // Matches any change from lowercase to uppercase. Words in a camelCase name are usually longer than 5 characters.
+  // Matches any change from lowercase to uppercase. One change every 5 characters suggests a random string, because the
+  // words in a camelCase name are usually longer.
   [/(?<=[a-z])[A-Z]/g, 5],
 ];
 

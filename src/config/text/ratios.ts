@@ -20,7 +20,10 @@ const guessIntendedPercentage = (text: string): string => {
   return `${number > 0 && number < 1 ? Number((number * 100).toPrecision(6)) : number}%`;
 };
 
-/** An increase needs a `%` sign, because a bare number could be either a fraction or a factor. */
+/**
+ * Builds the error for an invalid `max-increase`. The value needs a `%` sign, because a bare number could be either a
+ * fraction or a factor.
+ */
 export const describeInvalidIncrease = (text: string): string => {
   const suggestion = text !== '' && Number(text) >= 0 ? `. Did you mean \`${guessIntendedPercentage(text)}\`?` : '';
   return `Invalid increase ${quoteUserValue(text)}. Use a percentage such as \`20%\`${suggestion}`;

@@ -235,8 +235,8 @@ const describeYamlTypo = (text: string, error: YAMLError, line: number): string 
     return 'Invalid YAML: the list is on one line, because `>` folds lines. Use `|` after the input name';
   if (NESTED_QUOTES.test(lineText))
     return 'Invalid YAML: the value contains nested quotes. Put `|` after the key, and the value on the next line without its outer quotes';
-  // After an unquoted value, the parser treats an indenting tab as part of that value, and only fails later on the
-  // line.
+  // Detects a line that is indented with a tab. After an unquoted value, the YAML parser takes the tab as part of that
+  // value, and reports a different error later on the line.
   if (/(?:^|\n) *\t[^\n]*$/.test(text.slice(0, error.pos[0] + 1)))
     return formatYamlSyntaxError({ code: 'TAB_AS_INDENT', message: '' }, text);
   const key = QUERY_AS_YAML.exec(lineText)?.[1];
@@ -249,8 +249,9 @@ const describeYamlTypo = (text: string, error: YAMLError, line: number): string 
 const LIST_OR_MAP = /^\s*(?:- |\[|\{|[\w-]+:\s)/;
 
 /**
- * Parses YAML inside a block scalar such as `metrics: |`, which users keep when they move an input to the config file.
- * Positions refer to the file. Returns null if the block is not a valid YAML list or map.
+ * Parses YAML that is nested in a block scalar such as `metrics: |`. Users often keep the `|` when they move an input
+ * from the workflow to the config file. Source positions refer to that file. Returns null if the block is not a valid
+ * YAML list or map.
  */
 export const parseEmbeddedYaml = (scalar: ScalarTree): Tree | null => {
   if (!LIST_OR_MAP.test(scalar.text)) return null;

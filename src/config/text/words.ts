@@ -15,8 +15,9 @@ export const quoteUserValue = (text: string): string => {
 };
 
 /**
- * The runner's own `GITHUB_*` and `RUNNER_*` variables are empty in the `env` context, so they map to the `github` and
- * `runner` contexts.
+ * Converts an environment variable's name to the workflow expression that reads it, such as `env.TAG`. `GITHUB_*` and
+ * `RUNNER_*` variables are empty in the `env` context, so `GITHUB_SHA` becomes `github.sha` and `RUNNER_OS` becomes
+ * `runner.os`.
  */
 const toWorkflowExpression = (name: string): string =>
   /^(?:GITHUB|RUNNER)_/.test(name) ? name.toLowerCase().replace('_', '.') : `env.${name}`;

@@ -21,8 +21,8 @@ const isAtAnalysedStep = ({ followed, plan, step }: Rollout): boolean =>
 export const buildDueSampleRequest = (rollout: Rollout, now: Ms, isFinalSample = false): SampleRequest | null => {
   const { plan, step, steps, stage } = rollout;
   if (!isAtAnalysedStep(rollout) && !isFinalSample) return null;
-  // A query's window is limited to the time with canary traffic. Steps may be shorter than a window, and the controller
-  // does not wait for one.
+  // A query's time window never reaches back before the canary first got traffic. That time is counted across steps,
+  // because Flagger and Argo Rollouts may end a step before a full window has passed.
   const trafficDurationMs = now - (steps.find(hasSplitTraffic)?.startedAt ?? now);
   const dueMetrics = rollout.metrics.filter(({ name, nextAt, sampledAt }) => {
     const spec = plan.metrics.find((metric) => metric.name === name);
@@ -50,8 +50,8 @@ export const findAbortReason = (rollout: Rollout, now: Ms): Reason | null => {
 };
 
 /**
- * Returns a warning for each metric that never reached a verdict. The controller promotes without waiting, and such a
- * metric must not appear to have passed.
+ * Returns a warning for each of the action's own metrics that never had enough data for a verdict. Flagger and Argo
+ * Rollouts promote without waiting for these metrics, so without the warning they would appear to have passed.
  */
 export const describeUnanalysedMetrics = ({ plan, steps }: Rollout): readonly string[] =>
   plan.metrics

@@ -55,7 +55,11 @@ export const applyControllerStatus = (
   };
 };
 
-/** The controller does not know why the action aborted, and may clear its own reason while traffic shifts back. */
+/**
+ * Chooses the reason to report for a release's outcome. If this action aborted the release, its own reason wins,
+ * because Flagger and Argo Rollouts do not know it. A controller may also clear its reason while traffic shifts back,
+ * so the one from the previous poll is kept in that case.
+ */
 const selectOutcomeReason = (
   previous: Rollout,
   { phase, reason }: ExternalReleaseStatus,
@@ -118,8 +122,8 @@ const isObservedFailure = ({ reason, followed }: Rollout): boolean =>
   followed?.wasWatched === true && !['cancelled', 'aborted-by-user', 'superseded'].includes(reason?.code ?? '');
 
 /**
- * Controllers restart a release when its configuration or steps change. The metrics collected so far then belong to
- * other pods.
+ * Discards the recorded steps and metrics after Flagger or Argo Rollouts has restarted a release, which they do when
+ * its configuration or steps change. The metrics collected so far belong to the previous pods.
  */
 const resetStepsAndMetrics = (rollout: Rollout): Rollout => ({
   ...rollout,
@@ -144,8 +148,8 @@ const createStepRecord = ({ plan }: Rollout, index: number, startedAt: Ms): Step
 });
 
 /**
- * Closes the steps before `index`. A step that no poll observed counts as passed only if there was enough time for it
- * to run.
+ * Marks the steps before `index` as finished. A step that fell entirely between two polls counts as passed if there was
+ * enough time for it to run, and otherwise as skipped.
  */
 const closeStepsBefore = (rollout: Rollout, index: number, now: Ms): Rollout => {
   const withClosedStep = updateCurrentStepRecord(rollout, now, rollout.skipsSteps ? 'skipped' : 'passed');
@@ -167,14 +171,16 @@ const closeStepsBefore = (rollout: Rollout, index: number, now: Ms): Rollout => 
 const advanceToStep = (rollout: Rollout, step: number, now: Ms): Rollout => {
   if (step === rollout.step) return rollout;
   const withClosedSteps = closeStepsBefore(rollout, step, now);
-  // The weight changed at some time after the last poll, so the step starts there to include its first failures.
+  // The controller changed the weight at some time since the previous poll. The new step is dated from that poll, so
+  // that it includes the first failed requests at the new weight.
   const since = rollout.followed?.wasWatched === true ? rollout.lookedAt : now;
   return {
     ...withClosedSteps,
     step,
     stage: createStageState('bake', since, now),
     steps: [...withClosedSteps.steps, createStepRecord(rollout, step, since)],
-    // The controller does not wait for metric data, so a period without data is timed across steps.
+    // The timer for missing metric data is not reset at a new step, because Flagger and Argo Rollouts advance to the
+    // next step without waiting for that data.
     metrics: withClosedSteps.metrics.map((metric) => ({
       ...resetMetricForNewStep(metric, now),
       noDataSince: metric.noDataSince,
@@ -201,7 +207,7 @@ export const updateCurrentStepRecord = (rollout: Rollout, now: Ms, verdict: Step
   if (openStep === undefined || openStep.endedAt !== null) return rollout;
   const { wasWatched = false, standing } = rollout.followed ?? {};
   const refreshedStep = updateStepRecord(rollout, now, verdict).steps.at(-1) ?? openStep;
-  // An earlier job's measurements are kept until this job has its own.
+  // If this job has not sampled a metric yet, the step keeps the value that an earlier job recorded for it.
   const actionMetrics = refreshedStep.metrics.map((metric, index) =>
     rollout.metrics[index]?.sampledAt === null
       ? (openStep.metrics.find(({ name }) => name === metric.name) ?? metric)

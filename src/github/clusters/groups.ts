@@ -101,7 +101,10 @@ const createClustersGroup = (member: ReleaseGroupMember, waves: NonNullable<RunI
   },
 });
 
-/** Rows are sorted by name, so that jobs whose lists differ in order render the same comment. */
+/**
+ * Creates the group for several Deployments in one cluster that share a pull request comment. The comment's rows are
+ * sorted by name, so that all jobs render the same text even if their `services` lists differ in order.
+ */
 const createServicesGroup = ({ cluster, ...member }: ReleaseGroupMember, services: readonly string[]): ReleaseGroup => {
   const listedMembers = services.map((name): ReleaseGroupMember => {
     const [namespace = '', deployment = ''] = name.split('/');

@@ -44,7 +44,7 @@ import {
 interface ThrottledWriter<Value> {
   /** Writes the value immediately, and discards any pending value. */
   writeNow(value: Value): void;
-  /** Writes the value after the pause, unless a newer value has replaced it by then. */
+  /** Writes the value after the throttling delay, unless a newer value has replaced it by then. */
   writeSoon(value: Value): void;
   /** Resolves when no write is in progress. */
   waitUntilIdle(): Promise<void>;
@@ -58,7 +58,8 @@ const createThrottledWriter = <Value>(write: (value: Value) => Promise<void>, pa
     clearTimeout(pendingWrite?.timer);
     pendingWrite = null;
     currentWrite = submit(value);
-    // The promise is not awaited yet, and an unhandled rejection would end the process.
+    // Nothing awaits this write until `waitUntilIdle` is called. The empty handler prevents an unhandled rejection in
+    // the meantime, which would end the process.
     currentWrite.catch(() => undefined);
   };
   return {
@@ -99,8 +100,9 @@ interface GroupMembership {
 }
 
 /**
- * Returns null if the release is not part of a combined report. A rollout uses the `clusters` and `services` saved in
- * its plan. Before a rollout exists, this run's inputs apply.
+ * Finds the group of clusters or services with which a release shares a pull request comment, or returns null if there
+ * is none. The group comes from the `clusters` and `services` saved in the rollout's plan, or from this run's inputs if
+ * there is no rollout yet.
  */
 const findGroupMembership = (subject: ReportSubject, options: CombinedReporterOptions): GroupMembership | null => {
   const { namespace, deployment, cluster } = resolveReportTarget(subject, options.target);
@@ -114,8 +116,9 @@ const findGroupMembership = (subject: ReportSubject, options: CombinedReporterOp
 };
 
 /**
- * The time between progress updates is this value times the number of parallel jobs. An update costs four requests, and
- * a repository's workflows share 1,000 an hour. A group of any size therefore uses at most about half of them.
+ * Each job updates the shared pull request comment at this interval, multiplied by the number of parallel jobs. An
+ * update costs four GitHub API requests, and a repository's workflows share 1,000 an hour. Any number of jobs together
+ * therefore use at most about half of that limit.
  */
 const UPDATE_INTERVAL_PER_JOB_MS: Ms = 30_000;
 
@@ -165,8 +168,8 @@ export const createCombinedReporter = (options: CombinedReporterOptions): Combin
       updateRow(toReportSubject(rollout), async () => options.own?.report(rollout, journal)),
     conclude: async (outcome, ...rest) => {
       if (options.isNews(outcome)) updateRow(outcome, async () => options.own?.conclude(outcome, ...rest));
-      // Waits for all rows, including those of other rollouts that this run ended in a sweep or replaced with this
-      // release.
+      // Waits until every row of the shared comment has been written. That includes the rows of other rollouts that
+      // this run ended in a sweep, or replaced with this release.
       await Promise.all([...rows.values()].map(({ writer }) => writer.waitUntilIdle()));
     },
     url: () => url,
@@ -230,7 +233,10 @@ interface RowUpdate {
   readonly statusUpdate: StatusUpdate;
   /** True if the rollout has ended, or this run has stopped driving it. */
   readonly isLast: boolean;
-  /** Writes the cluster's own comment, so that the outcome is still reported if its row cannot be written. */
+  /**
+   * Writes a separate pull request comment for this cluster, so that the outcome is still reported if its row in the
+   * shared comment cannot be written.
+   */
   readonly writeOwnComment: () => Promise<void>;
 }
 
@@ -327,7 +333,10 @@ const postCommitStatus = async (
   return response.ok ? ok(parseCommitStatus(response.value)) : response;
 };
 
-/** The combined commit status links to the workflow run of the worst row. */
+/**
+ * Builds the commit status that summarises all clusters or services. It has the state of the worst release among them,
+ * and links to that release's workflow run.
+ */
 const buildCombinedStatus = (
   { context }: ReleaseGroup,
   { rows, line }: CombinedReport,
@@ -340,14 +349,20 @@ const buildCombinedStatus = (
 const isStatusUpToDate = (status: CommitStatus | undefined, { standing, line }: StatusUpdate): boolean =>
   status?.standing === standing && status.text === withoutDeploymentPrefix(line);
 
-/** The combined report is rendered again only if another job updated its status during the previous round. */
+/**
+ * The maximum number of times that a job renders the shared pull request comment for one update. It only renders again
+ * if another job changed its commit status in the meantime.
+ */
 const MAX_RENDER_ROUNDS = 10;
 
 /**
- * GitHub has no conditional write for comments, so each row is stored in a commit status that only its job writes. The
- * shared comment and the combined status are rendered from those statuses. After writing, a job reads the rows again
- * and repeats if they changed, so the last writer always shows the newest rows. Returns false if the rows kept
- * changing.
+ * Publishes this job's row in the pull request comment that several clusters or services share. Returns false if other
+ * jobs kept changing their rows.
+ *
+ * GitHub has no conditional write for comments, so concurrent jobs could overwrite each other's rows. Each job
+ * therefore stores its row in its own commit status, and renders the comment and the combined status from all of them.
+ * After writing, it reads the statuses again and repeats if they changed, so the last writer always shows the newest
+ * rows.
  */
 const publishRowAndCombinedReport = async (
   target: GroupReportTarget,

@@ -21,8 +21,8 @@ export const getAnalysisRunListRef = ({ ref, object }: ControllerSnapshot): List
   );
 
 /**
- * A terminated AnalysisRun reports Successful regardless of its measurements, so a pass requires a successful
- * measurement.
+ * Converts a metric's result in an Argo AnalysisRun to a verdict. The metric only passes if it has a successful
+ * measurement, because a terminated AnalysisRun reports Successful regardless of its measurements.
  */
 const toMetricResultVerdict = ({ phase, dryRun, successful }: UnknownRecord): ControllerCheck['verdict'] => {
   if (dryRun === true) return 'ignored';
@@ -73,8 +73,8 @@ export const listAnalysisRunChecks = (snapshot: ControllerSnapshot): readonly Co
 };
 
 /**
- * Argo Rollouts appends the cause of an abort to its Progressing message. Without a cause or a failed AnalysisRun, a
- * user aborted the release.
+ * Explains why an Argo Rollout was aborted. Argo Rollouts appends the cause to the message of the Progressing
+ * condition. If there is neither a cause nor a failed AnalysisRun, a user is assumed to have aborted it.
  */
 export const explainRolloutAbort = (snapshot: ControllerSnapshot, title: string): Reason => {
   const message = asString(findStatusCondition(snapshot.object['status'], 'Progressing')?.['message']) ?? '';

@@ -74,7 +74,8 @@ const createCommandRequestBuilder =
     const { object } = snapshot;
     if (command === 'resume') return buildResumeRequests(snapshot);
     const stableHash = variant.stableHash(object);
-    // Argo Rollouts clears `abort` while `promoteFull` is set, and within the rollback window (rollout/canary.go).
+    // Commands are refused once the promotion cannot be stopped. Argo Rollouts would clear `status.abort` while
+    // `promoteFull` is set, or for a revision within `rollbackWindow` (rollout/canary.go).
     if (
       isTrueAtPointer(object, '/status/promoteFull') ||
       isWithinRollbackWindow(snapshot, stableHash) ||

@@ -27,8 +27,8 @@ const getStablePodHash = (rollout: KubeObject): string => {
 };
 
 /**
- * Devtron's Rollout has no `status.phase`, so replica counts show when it has settled. Old pods are ignored for
- * blue-green, which keeps them for a while.
+ * Returns true if a Devtron Rollout has finished rolling out its pods. This is read from the replica counts, because
+ * the fork has no `status.phase`. Remaining old pods are ignored for blue-green, which keeps them for a while.
  */
 const isRolloutSettled = (rollout: KubeObject): boolean => {
   const updatedReplicas = getCountAtPointer(rollout, '/status/updatedReplicas');

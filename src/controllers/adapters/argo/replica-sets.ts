@@ -31,8 +31,8 @@ export const getArgoPodTemplateRef = ({ ref, object }: ControllerSnapshot): Obje
 };
 
 /**
- * Returns the list request for the Rollout's ReplicaSets. With `workloadRef`, the selector may come from the
- * Deployment, so the result is empty until that is read.
+ * Returns the list request for an Argo Rollout's ReplicaSets. A Rollout with `workloadRef` may take its selector from
+ * the referenced Deployment. In that case there is no request until the Deployment has been read.
  */
 export const listArgoReplicaSetReads = (snapshot: ControllerSnapshot): readonly ListRef[] => {
   const selector =
@@ -70,9 +70,12 @@ export const isWithinRollbackWindow = (snapshot: ControllerSnapshot, stableHash:
 };
 
 /**
- * Reuses the revision annotation of a formerly stable ReplicaSet with these images, because a fast rollback needs an
- * identical template. Argo Rollouts would fast-track a failed ReplicaSet too, and does not record which were stable.
- * Each new annotation therefore ends in the hash of the stable ReplicaSet that it replaces.
+ * Chooses the value of the pod template annotation that identifies a revision of an Argo Rollout. If a formerly stable
+ * ReplicaSet has the same images, its value is reused, because Argo Rollouts only does a fast rollback to an identical
+ * template.
+ *
+ * A failed ReplicaSet's value must not be reused, because it would skip the analysis too. Argo Rollouts does not record
+ * which ReplicaSets were stable, so each new value ends in the hash of the stable ReplicaSet that it replaces.
  */
 export const chooseRevisionAnnotation = (
   snapshot: ControllerSnapshot,

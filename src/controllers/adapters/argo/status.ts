@@ -63,7 +63,11 @@ export const isWaitingForApproval = (rollout: KubeObject): boolean =>
 const countReadyReplicas = (replicaSet: KubeObject | null): number =>
   replicaSet === null ? 0 : parseDeployment(replicaSet).status.ready;
 
-/** `weights.additional` lists an experiment's templates only while they get traffic (rollout/trafficrouting.go). */
+/**
+ * Returns the weight that an Argo Rollouts experiment step sends to pods of the canary version. It is 0 if
+ * `status.canary.weights.additional` is empty, because that field lists an experiment's templates only while they get
+ * traffic (rollout/trafficrouting.go).
+ */
 const getExperimentCanaryWeight = (rollout: KubeObject): number => {
   if (asRecordArray(getValueAtPointer(rollout, '/status/canary/weights/additional')).length === 0) return 0;
   const step = listArgoSpecSteps(rollout).findLast(
@@ -124,7 +128,10 @@ const describeRolloutActivity = (rollout: KubeObject): string | null => {
   return kind === undefined ? null : `its ${kind} is running`;
 };
 
-/** Blue-green has two steps, the preview and the switch. Returns -1 until the preview has a ready pod. */
+/**
+ * Returns the current step of a blue-green Argo Rollout: 0 for the preview, and 1 after the traffic switch. Returns -1
+ * until the preview has a ready pod.
+ */
 const findBlueGreenStepIndex = ({ weight }: ExternalReleaseStatus, canary: KubeObject | null): number => {
   if (weight !== 0) return 1;
   return countReadyReplicas(canary) > 0 ? 0 : -1;
@@ -177,7 +184,9 @@ const readStatusIgnoringPause = (
   const templateObject = getCachedObject(snapshot.cache, getArgoPodTemplateRef(snapshot));
   const canary = findReplicaSetByHash(snapshot, getCurrentPodHash(object));
   const stable = findReplicaSetByHash(snapshot, variant.stableHash(object));
-  // Stable's images do not prove a promotion: a release that changes only configuration has the same ones.
+  // The Rollout's pod template has moved on to another revision. The followed revision counts as promoted only if the
+  // stable ReplicaSet has changed too. Matching images are not enough, because a release that changes only
+  // configuration has the same images as the old stable.
   if (!hasRevisionTemplate(templateObject, revision)) {
     if (hasRevisionTemplate(stable, revision) && variant.stableHash(object) !== revision.baseline['replaces'])
       return { ...UNNOTICED_STATUS, phase: 'promoted', weight: null };

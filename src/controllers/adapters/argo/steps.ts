@@ -33,7 +33,10 @@ const getPauseDurationMs = ({ pause }: UnknownRecord): Ms =>
 export const isIndefinitePauseStep = ({ pause }: UnknownRecord): boolean =>
   isRecord(pause) && pause['duration'] == null;
 
-/** Lists the indexes of the Argo steps that start a reported step: the first one, and each `setWeight`. */
+/**
+ * Lists the indexes in an Argo Rollout's `steps` at which one of this action's reported steps begins: index 0, and each
+ * `setWeight`.
+ */
 const listStepStartIndexes = (steps: readonly UnknownRecord[]): readonly number[] =>
   [...steps.keys()].filter((index) => index === 0 || steps[index]?.['setWeight'] !== undefined);
 
@@ -60,7 +63,10 @@ export const buildArgoSteps = (rollout: KubeObject): readonly ControllerStep[] =
   });
 };
 
-/** While `currentStepIndex` points to a `setWeight`, its pods are still starting and the previous weight applies. */
+/**
+ * Returns the index of the step whose weight is in effect. While the Argo Rollout's `currentStepIndex` points to a
+ * `setWeight`, the pods for that weight are still starting, so the previous step is returned.
+ */
 export const findActiveArgoStepIndex = (rollout: KubeObject): number => {
   const steps = listArgoSpecSteps(rollout);
   const stepIndex = getCurrentStepIndex(rollout);

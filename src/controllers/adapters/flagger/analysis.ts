@@ -22,8 +22,9 @@ export const getFailedChecksThreshold = (canary: KubeObject): number =>
   asCount(getAnalysisSpec(canary)['threshold']) || 1;
 
 /**
- * Flagger's `-mesh-provider=kubernetes` flag is not visible in the Canary. It is inferred if the status counts
- * iterations that the spec does not request.
+ * Returns true if Flagger uses its `kubernetes` provider, which has no router. The provider may be set by the
+ * controller's `-mesh-provider` flag, which the Canary does not show. That case is inferred if the status counts
+ * iterations although the spec requests none.
  */
 const usesKubernetesProvider = (canary: KubeObject): boolean =>
   getStringAtPointer(canary, '/spec/provider') === 'kubernetes' ||
@@ -36,8 +37,9 @@ export const getIterationCount = (canary: KubeObject): number =>
   asCount(getAnalysisSpec(canary)['iterations']) || (usesKubernetesProvider(canary) ? 10 : 0);
 
 /**
- * Returns the canary's weight after the last blue-green iteration: all traffic with a router, and 0 without. Returns
- * null if only Flagger's command-line flag determines the provider.
+ * Returns the canary's weight after Flagger's last blue-green iteration: all traffic with a router, and 0 without.
+ * Returns null if it is unknown whether there is a router, because the Canary has no `spec.provider` and leaves that to
+ * Flagger's command-line flag.
  */
 export const getWeightAfterIterations = (canary: KubeObject): BasisPoints | null => {
   if (usesKubernetesProvider(canary)) return 0;
@@ -50,8 +52,9 @@ export const listWebhookNames = (canary: KubeObject, ...types: readonly string[]
     .map(({ name }) => toSanitizedLine(asString(name) ?? ''));
 
 /**
- * `stepWeight` takes precedence over `stepWeights`, and the last entry of `stepWeights` over `maxWeight`. The last step
- * may exceed the maximum.
+ * Lists the traffic weights of a Flagger analysis, in percent. If `stepWeight` is set, they are its multiples, and
+ * otherwise the entries of `stepWeights`. The multiples end once they reach the maximum, so the last may exceed it.
+ * That maximum is the last entry of `stepWeights`, or else `maxWeight`.
  */
 const listStepWeights = (analysis: UnknownRecord): readonly number[] => {
   const stepWeights = asArray(analysis['stepWeights']).flatMap((weight) => asCount(weight) ?? []);

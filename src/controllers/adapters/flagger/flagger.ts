@@ -68,8 +68,9 @@ const buildFlaggerCommandRequests: ExternalController['planCommand'] = (snapshot
 };
 
 /**
- * Without `spec.provider`, stalled weights are only a warning, because Flagger ignores the weights if it runs with the
- * kubernetes provider.
+ * Reports a Flagger Canary whose weights would stop increasing, so that the release would never finish. Without
+ * `spec.provider` this is only a warning, because Flagger may be running with `-mesh-provider=kubernetes`, which
+ * ignores the weights.
  */
 const checkAnalysisCanFinish: ExternalController['checkCanStart'] = (snapshot) => {
   const stallReason = explainStalledWeights(snapshot.object);
@@ -139,10 +140,11 @@ export const flaggerController: ExternalController = {
     { group: 'flagger.app', resource: 'canaries/status', verbs: ['patch'], why: 'abort the release' },
     { group: '', resource: 'events', verbs: [], optional: ['list'], why: 'report why a check failed' },
   ],
-  // If stable's template is restored, Flagger continues the release with the old pods, and records the abandoned
-  // version's hash as promoted.
+  // Restoring stable's pod template does not abort a Flagger release. Flagger would continue the release with pods of
+  // the old version, and record the abandoned version's hash as promoted.
   returnsToStable: false,
-  // During a promotion the canary's pods have traffic, so they would serve the next image without any analysis.
+  // A new release must wait until Flagger has finished promoting the previous one. The canary pods have traffic during
+  // a promotion, so a new image would serve users without any analysis.
   startsWhilePromoting: false,
   owns: () => true,
   getTemplateOwner: (snapshot) => getTargetDeploymentRef(snapshot),

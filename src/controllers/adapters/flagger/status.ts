@@ -50,8 +50,11 @@ const getPromotionId = (snapshot: ControllerSnapshot): string =>
   ) ?? '';
 
 /**
- * Reads the status values by which a later poll detects a new revision. Flagger's spec hash can only be compared, not
- * computed outside Go. `tick` keeps advancing while the phase is Failed, but `turn` does not.
+ * Records the state of a Flagger Canary, so that a later poll can detect a new revision by comparison. The expected
+ * spec hash cannot be computed outside Go.
+ *
+ * `turn` is the last update time of the Promoted condition, and `tick` is `status.lastTransitionTime`. While the phase
+ * stays Failed, only `tick` keeps advancing.
  */
 export const readStatusBaseline = (
   snapshot: ControllerSnapshot,
@@ -59,15 +62,22 @@ export const readStatusBaseline = (
   hash: getStringAtPointer(snapshot.object, '/status/lastAppliedSpec'),
   turn: asString(findStatusCondition(snapshot.object['status'], 'Promoted')?.['lastUpdateTime']) ?? '',
   tick: getStringAtPointer(snapshot.object, '/status/lastTransitionTime'),
-  // A promotion in progress has already written its id, but must still count as a promotion after the baseline.
+  // If Flagger is promoting right now, the primary already has its new `flagger-id`. A placeholder is recorded instead
+  // of that id, so that a later comparison still detects this promotion.
   promotion: isPromotionInProgress(snapshot) ? 'in progress' : getPromotionId(snapshot),
 });
 
-/** The primary's images do not prove a promotion: a release that changes only configuration has the same ones. */
+/**
+ * Returns true if Flagger has promoted a revision since the release's initial state was recorded. The primary's images
+ * cannot show this, because a release that changes only configuration keeps the same images.
+ */
 const hasPromotedSinceBaseline = (snapshot: ControllerSnapshot, { baseline: initial }: FollowedRevision): boolean =>
   getPromotionId(snapshot) !== initial['promotion'];
 
-/** When Flagger detects a new revision after a failed one, it writes the new hash while the phase is still Failed. */
+/**
+ * Returns true if the Flagger Canary's Failed phase belongs to this revision, and not to an earlier one. A new spec
+ * hash alone does not prove that, because Flagger writes the next revision's hash while the phase is still Failed.
+ */
 const hasRevisionFailed = (
   snapshot: ControllerSnapshot,
   { baseline: initial, wasThere }: FollowedRevision,
@@ -80,8 +90,9 @@ const hasRevisionFailed = (
 };
 
 /**
- * Flagger's phase stays Failed if the pod template is reverted to the promoted one. A failed change to a tracked
- * ConfigMap or Secret leaves the same hashes, but in that case the template was not written after the failure.
+ * Returns true if the pod template was reverted to the last promoted one, after which Flagger's phase still stays
+ * Failed. A failed change to a tracked ConfigMap or Secret leaves the same hashes in the status. If Flagger tracks any,
+ * a revert is therefore recognised by a write to the pod template after the failure.
  */
 const isTemplateReverted = (
   snapshot: ControllerSnapshot,
@@ -100,9 +111,10 @@ const isTemplateReverted = (
 };
 
 /**
- * The primary's pod spec is a copy of the target's, with `-primary` appended to the names of ConfigMaps, Secrets and
- * the app (pkg/canary/deployment_controller.go). A webhook may change either spec, so a difference is only a reason to
- * wait.
+ * Returns true if the target Deployment's pod spec differs from the primary's, so that Flagger may be about to start a
+ * release. The `-primary` suffix that Flagger adds to ConfigMap, Secret and app names is ignored
+ * (pkg/canary/deployment_controller.go). A webhook can also cause a difference, so the result is only a reason to wait,
+ * and not proof of a change.
  */
 export const mayHaveUndetectedChange = (snapshot: ControllerSnapshot): boolean => {
   const [target, primary] = [getTargetDeploymentRef(snapshot), getPrimaryDeploymentRef(snapshot)].map((ref) =>
@@ -124,7 +136,8 @@ export const hasPromotionFailed = (snapshot: ControllerSnapshot): boolean =>
   getCanaryPhase(snapshot) === 'Failed' && getCountAtPointer(snapshot.object, '/status/canaryWeight') === 100;
 
 const buildRolledBackStatus = (snapshot: ControllerSnapshot): ExternalReleaseStatus => {
-  // The last failed check happened one interval before the rollback, so the search for Events starts earlier.
+  // Flagger's last failed check happened one analysis interval before the rollback. To find its warning Event, the
+  // search starts 1.5 intervals before the rollback.
   const warning = findLatestWarningSince(
     snapshot,
     Date.parse(readStatusBaseline(snapshot).turn) - 1.5 * getAnalysisIntervalMs(snapshot.object),
