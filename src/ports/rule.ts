@@ -10,7 +10,10 @@ export interface TrafficPathKind {
   readonly type: ResourceKind;
   /** The name of a router that handles this kind. Several routers may handle the same kind. */
   readonly router: string;
-  /** The name that users write for this kind before the slash in `route`. Null if the kind cannot split traffic. */
+  /**
+   * The name that users write for this kind in the `route` input, such as `httproute` in `httproute/web`. Null if the
+   * kind cannot split traffic.
+   */
   readonly word: string | null;
   readonly routesToService: TrafficRouter['routesToService'];
   readonly sharesSplit?: TrafficRouter['sharesSplit'];
@@ -22,7 +25,10 @@ export interface TrafficPathKind {
 export interface RuleContext {
   readonly spec: Spec;
   readonly target: Target;
-  /** The rollout's plan, or null if none could be made. Findings that need a plan are then left for the next run. */
+  /**
+   * The rollout's plan, or null if none could be made. Problems that can only be detected from a plan are then not
+   * reported until the next run.
+   */
   readonly plan: Plan | null;
   /** The fields that the router writes, as listed by `TrafficRouter.listWrittenFields` and keyed by the route's `toCacheKey`. */
   readonly fields: Readonly<Record<string, readonly string[]>>;
@@ -31,10 +37,11 @@ export interface RuleContext {
 }
 
 /**
- * A pure pre-flight check for a common cluster setup that can interfere with a rollout.
+ * A pre-flight check for a common cluster setup that can interfere with a rollout. The check does no I/O: it names the
+ * resource kinds that it needs, and the caller lists each kind separately.
  *
- * Each of its lists is read separately. A kind that the cluster does not serve gives an empty list. A list that RBAC
- * forbids is missing from `cache.lists`, and is reported as not checked.
+ * A kind that the cluster does not serve gives an empty list. A kind that RBAC forbids listing is missing from
+ * `cache.lists`, and is reported as not checked.
  */
 export interface ClusterCheck {
   /** The check's name in kebab-case. The e2e suite `clusters` uses the same name. */
@@ -42,18 +49,24 @@ export interface ClusterCheck {
   /** Set if the check also runs when the released workload is not a Deployment. */
   readonly appliesToAllWorkloads?: true;
   /**
-   * Set if the check's errors do not depend on the route. They are then also reported after an earlier rejection, when
-   * there is no plan or router.
+   * Set if the check's errors do not depend on the route. Such errors are reported even if pre-flight rejects the
+   * release before it has a plan or a router.
    */
   readonly withoutRoute?: true;
   /**
-   * Returns the lists that the check needs, in addition to the workload's and router's objects in `cache`. The
-   * namespace `''` lists the whole cluster.
+   * Returns the Kubernetes list requests that the check needs, in addition to the workload's and router's objects in
+   * `cache`. A request with the namespace `''` covers the whole cluster.
    */
   readonly listReads: (context: RuleContext, cache: ObjectCache) => readonly ListRef[];
-  /** Returns lists that RBAC often forbids. If one is missing from `cache.lists`, `find` reports that itself. */
+  /**
+   * Returns additional Kubernetes list requests that RBAC often forbids. If one fails, its result is missing from
+   * `cache.lists`. The general "skipped pre-flight checks" finding omits it, so the check's `find` must report the gap.
+   */
   readonly listOptionalReads?: (context: RuleContext, cache: ObjectCache) => readonly ListRef[];
-  /** The RBAC permissions for the generated Role. All are `optional`, because a forbidden read is only reported. */
+  /**
+   * The RBAC permissions that this check adds to the generated Role. All are `optional`, because a forbidden read skips
+   * the check with a message and does not block the release.
+   */
   readonly permissions: readonly Permission[];
   /**
    * Runs the check. Errors that users can override have `allow` set. `cache` holds the objects read for all checks, the

@@ -4,8 +4,8 @@ import type { Ms } from '../util/units.ts';
 import type { CallProblem, CallResult } from './cluster.ts';
 
 /**
- * The identity of the run that holds the lock. The id is random, so that a post step can prove that it belongs to the
- * same run.
+ * The identity of the run that holds the lock. The id is random, so that the action's post step can use it to prove
+ * that it belongs to the run that took the lock.
  */
 export interface LockHolder {
   readonly id: string;
@@ -66,8 +66,8 @@ export interface StateStore {
   /** Loads the open rollout, if there is one, without taking the lock. */
   load(signal: AbortSignal): Promise<
     /**
-     * There is no saved state. A `lock` belongs to a run that has just started, or that died before its first save or
-     * after it finished.
+     * The rollout has no saved state. If `lock` is set, the run that holds it has just started, died before its first
+     * save, or died after it finished the rollout.
      */
     | { readonly kind: 'none'; readonly lock: (AcquireLockResult & { kind: 'held' }) | null }
     | {
@@ -93,7 +93,10 @@ export interface StateStore {
   heldUntil(): Ms | null;
   /** Saves the rollout state. This run must hold the lock. */
   save(rollout: Rollout, signal: AbortSignal): Promise<StateWriteResult>;
-  /** Releases the lock. If `keepState` is false, the ConfigMap and the Lease are deleted, with preconditions. */
+  /**
+   * Releases the lock. If `keepState` is false, the state ConfigMap and the Lease are deleted. The deletes carry
+   * preconditions, so that they cannot remove another run's objects.
+   */
   release(keepState: boolean, signal: AbortSignal): Promise<StateWriteResult>;
   /**
    * Yields each control command once, within 2 seconds of its annotation being set. Ends when the signal is aborted.

@@ -29,22 +29,26 @@ export interface SupportedRouteKind extends ResourceKind {
   /** The supported API versions in order of preference. The first that the cluster serves is used. */
   readonly versions: readonly string[];
   /**
-   * Set if this kind is auto-detected only when no route of another kind targets the Service. Support for it was added
-   * later, and must not make an existing setup's route ambiguous.
+   * Set if this route kind is auto-detected only when no route of another kind targets the Service. A setup that has
+   * both kinds therefore keeps using the other route, instead of being rejected as ambiguous.
    */
   readonly yields?: true;
-  /** A hint about where else such routes are often defined, shown if the named route does not exist. */
+  /**
+   * A hint about where else users often define routes of this kind. It is shown if the route that the `route` input
+   * names does not exist.
+   */
   readonly elsewhere?: string;
 }
 
 /**
- * A related kind that routes to Services but is never split, because it has no weights or its weights are unsupported.
+ * A route kind that a router recognises but cannot use to split traffic, because it has no weights or its weights are
+ * unsupported.
  */
 export type UnsplittableKind = Omit<SupportedRouteKind, 'aliases' | 'yields'>;
 
 /** Describes a limit on how fine weights can be, because some controllers of the route misapply finer ones. */
 export interface GranularityLimit {
-  /** The smallest weight increment that all of these controllers apply correctly. */
+  /** The smallest weight increment that every controller that may serve the route applies correctly. */
   readonly granularity: BasisPoints;
   /**
    * A clause that explains how some controllers misapply finer weights, and what is known about this route's
@@ -52,7 +56,7 @@ export interface GranularityLimit {
    */
   readonly why: string;
   readonly advice: string;
-  /** The value of the `allow` input that permits finer weights anyway. */
+  /** The value that users add to the `allow` input to permit weights that are finer than `granularity`. */
   readonly allow: string;
 }
 
@@ -60,8 +64,8 @@ export interface PreviewCapability {
   /** The RBAC permissions that a preview needs, in addition to those for setting weights. */
   readonly permissions: readonly Permission[];
   /**
-   * True if a dedicated pod can serve preview requests. Otherwise the canary's pods serve them, and they count in the
-   * canary analysis.
+   * True if a dedicated pod can serve testers' preview requests. Otherwise the canary's pods serve those requests,
+   * which then count in the canary analysis.
    */
   readonly ownPod: boolean;
   /**
@@ -72,10 +76,9 @@ export interface PreviewCapability {
 }
 
 /**
- * The adapter for one ingress, gateway or mesh that splits traffic.
- *
- * A router is pure: it turns cached objects into API requests and findings, and its caller does all reads and writes.
- * Every patch is guarded, changes only fields that the rollout owns, and is safe to repeat.
+ * The adapter for one ingress, gateway or mesh that splits traffic. A router is pure: it turns cached objects into API
+ * requests and findings, and its caller does all reads and writes. Every patch has preconditions against concurrent
+ * changes, changes only fields that the rollout owns, and is safe to repeat.
  */
 export interface TrafficRouter {
   readonly name: string;
@@ -83,8 +86,8 @@ export interface TrafficRouter {
   readonly title: string;
   readonly kinds: readonly SupportedRouteKind[];
   /**
-   * The name of the only workload type that this router supports, because the routes are that workload's own objects.
-   * If unset, the router supports Deployments.
+   * The name of the workload type to which this router is limited, because that workload splits traffic itself, as a
+   * Knative Service does. If unset, the router supports Deployments.
    */
   readonly workload?: string;
   /** Set if the router honours `Target.subsets`, which lets stable share its Service with other Deployments. */
@@ -105,8 +108,8 @@ export interface TrafficRouter {
   /** The fields that the router writes, in Markdown, for the table on its documentation page. */
   readonly writes: readonly string[];
   /**
-   * The RBAC permissions that the router needs in the rollout's namespace. A `list` permission that only serves
-   * auto-detection is a separate entry, because named routes do not need it.
+   * The RBAC permissions that the router needs in the rollout's namespace. A `list` permission that is needed only to
+   * auto-detect the route is a separate entry, so that it can be left out if the user names the route.
    */
   readonly permissions: readonly Permission[];
   /**
@@ -129,15 +132,17 @@ export interface TrafficRouter {
     service: { readonly namespace: string; readonly name: string },
   ) => boolean;
   /**
-   * For an object that belongs to a different controller, returns that controller and an alternative that works with
-   * it, as clauses. Returns null if the object does not reveal one.
+   * Detects a route that belongs to a controller other than this router's. Returns two clauses for a message: which
+   * controller that is, and what the user can do instead. Returns null if the route shows no sign of another
+   * controller.
    */
   readonly describeOtherController?: (object: KubeObject) => { readonly whose: string; readonly wayOut: string } | null;
   /** Lists everything that must be in the cache before the router's other methods are called. */
   listReads(target: Target): readonly ReadRef[];
   /**
-   * Checks that the routes have a supported structure. It runs before the first write and after an outside change. With
-   * `original`, it can distinguish newly added rules from rules that lost their canary backend.
+   * Checks that the routes have a supported structure. The check runs before the first write, and after someone else
+   * changes a route. `original` is the record of the routes before the rollout, which distinguishes newly added rules
+   * from rules that lost their canary backend.
    */
   check(cache: ObjectCache, target: Target, original?: Json): readonly Finding[];
   /**
@@ -147,12 +152,14 @@ export interface TrafficRouter {
   recordOriginal(cache: ObjectCache, target: Target): Json;
   /**
    * Reads the current traffic split from the routes. Fails with a message if a canary backend is missing or was edited,
-   * or if the rules' weights disagree. With `original`, rules added during the rollout are ignored.
+   * or if the rules' weights disagree. If `original`, the record of the routes before the rollout, is passed, rules
+   * that were added since then are ignored.
    */
   readTraffic(cache: ObjectCache, target: Target, original?: Json): Result<Traffic, string>;
   /**
    * Returns the API requests that set the desired traffic split, or none if it is already set. Each object gets one
-   * patch with both weights, which tests its uid, generation, backend names and the lock holder's fencing token.
+   * patch with both weights. The patch applies only if the object's uid, generation, backend names and the lock
+   * holder's fencing token are as expected.
    */
   planTraffic(
     cache: ObjectCache,
@@ -162,13 +169,15 @@ export interface TrafficRouter {
     original: Json,
   ): Result<readonly WriteRequest[], string>;
   /**
-   * Returns the API requests that send all traffic back to stable, or none if it already has it. They keep the canary
-   * backend. They test the rollback token and the backend names, but not the generation.
+   * Returns the API requests that send all traffic back to stable, or none if it already has it. The canary backend
+   * stays in the route. The patches require the expected backend names and the rollback token, an annotation with the
+   * rollout's id. They do not test the generation, so an unrelated edit cannot block a rollback.
    */
   planRollback(cache: ObjectCache, target: Target, guard: FencingGuard, original: Json): readonly WriteRequest[];
   /**
    * Returns rollback patches that the watchdog can send later, whatever the weight is by then. There is one for each
-   * object with a canary backend, even at weight 0. They test the rollback token and the backend names.
+   * object with a canary backend, even at weight 0. A patch applies only if the object still has the expected backend
+   * names and the rollback token, an annotation with the rollout's id.
    */
   planDeferredRollback(cache: ObjectCache, target: Target, guard: FencingGuard): readonly WriteRequest[];
   /**
@@ -178,29 +187,29 @@ export interface TrafficRouter {
   readonly listUnreadableRoutes?: (cache: ObjectCache, target: Target) => readonly ObjectRef[];
   /**
    * Returns the API requests that remove the canary from the routes and restore their original fields, or none if that
-   * is done. They test the backend names and the lock holder's fencing token.
+   * is done. The requests apply only if the backend names and the lock holder's fencing token are as expected.
    */
   restore(cache: ObjectCache, target: Target, original: Json, guard: FencingGuard): readonly WriteRequest[];
   /**
-   * Returns the verification level that the desired traffic split has reached, without using metrics. The result is
-   * `pending` until the controller's status reflects the change.
+   * Returns how far the desired traffic split can be confirmed from the cluster's objects, without using metrics. The
+   * result is `pending` until the controller's status reflects the change.
    */
   verify(cache: ObjectCache, target: Target, desiredTraffic: Traffic, original?: Json): Verification;
   /**
-   * Returns how long the data plane may take to apply a write, for the implementation that the routes' status names. If
-   * unset, `abilities.settleMs` applies.
+   * Returns how long the proxies may take to apply a route change. The time depends on the controller that is named in
+   * the routes' status. If this method is unset, `abilities.settleMs` applies.
    */
   settleMs?(cache: ObjectCache, target: Target): Ms;
   /**
-   * Adjusts the router's capabilities to the controller that the routes' status names. Unset if all controllers behave
-   * alike.
+   * Adjusts the router's capabilities to the specific controller that serves the routes, as named in their status.
+   * Unset if all of the router's controllers behave alike.
    */
   readonly narrowAbilities?: (abilities: RouterCapabilities, cache: ObjectCache, target: Target) => RouterCapabilities;
   /** Lists objects that help to determine the controller's weight granularity. RBAC often forbids reading them. */
   readonly granularityReads?: (cache: ObjectCache, target: Target) => readonly ObjectRef[];
   /**
-   * Returns a limit if the routes' controller is not known to apply weights as fine as `abilities` states, and null
-   * otherwise. It is called before the rollout starts.
+   * Returns a coarser weight increment if the routes' controller is not known to support the router's finest one
+   * (`abilities.granularity`). Returns null otherwise. It is called before the rollout starts.
    */
   readonly findGranularityLimit?: (cache: ObjectCache, target: Target) => GranularityLimit | null;
   /**
@@ -209,8 +218,9 @@ export interface TrafficRouter {
    */
   listWrittenFields(cache: ObjectCache, target: Target): Readonly<Record<string, readonly string[]>>;
   /**
-   * Lists the objects that the router creates next to the user's routes, based only on the target. `planTraffic` creates them,
-   * `restore` deletes them, and `listReads` includes them. They carry both fencing tokens and the managed-by label.
+   * Lists the objects that the router creates next to the user's routes, based only on the target. `planTraffic`
+   * creates them, `restore` deletes them, and `listReads` includes them. They carry the managed-by label and two
+   * fencing tokens: the lock holder's, and the one that rollback patches test.
    */
   readonly listCreatedObjects?: (target: Target) => readonly ObjectRef[];
 }

@@ -10,7 +10,10 @@ import type { StageProgress } from '../model/rollout.ts';
 export interface WatchdogOrders {
   readonly plan: Plan;
   readonly guard: FencingGuard;
-  /** The router's rollback patches, which are JSON Patches that test the rollback token. */
+  /**
+   * The router's JSON Patches that return all traffic to stable. Each applies only while the route still has the
+   * rollback token, an annotation with the rollout's id.
+   */
   readonly returns: readonly WriteRequest[];
   /**
    * A fallback JSON Patch that points the canary Service's selector at stable's pods, and tests that Service's fencing
@@ -50,8 +53,9 @@ export interface Watchdog {
   /** Lists the objects that the other methods need in the cache: the watchdog Job and the state ConfigMap. */
   listReads(target: Target): readonly ObjectRef[];
   /**
-   * Returns the API requests that create the Job, even if one exists. `stateUid` is the uid of the ConfigMap that owns
-   * it. Returns none if neither the plan nor this job configures a watchdog.
+   * Returns the API requests that create the watchdog Job, without checking whether one exists. `stateUid` is the uid
+   * of the state ConfigMap, which owns the Job. Returns none unless both the rollout's plan and the inputs of the
+   * current GitHub job configure a watchdog.
    */
   planCreation(orders: WatchdogOrders, stateUid: string): readonly WriteRequest[];
   /**

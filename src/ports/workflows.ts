@@ -21,8 +21,8 @@ export type WorkflowLookupResult =
    */
   | { readonly kind: 'missing'; readonly others: readonly string[] }
   /**
-   * GitHub did not reveal whether the workflow exists. `ref` is the current run's ref, or null if a workflow cannot be
-   * started on it.
+   * GitHub's response did not show whether the workflow exists. `ref` is the Git ref of the current run, or null if a
+   * workflow cannot be started on that ref.
    */
   | { readonly kind: 'unknown'; readonly why: string; readonly ref: string | null };
 
@@ -34,11 +34,14 @@ export interface Workflows {
   /** Looks up a workflow without starting it. */
   find(file: string): Promise<WorkflowLookupResult>;
   /**
-   * Explains why this job may not start workflows, without starting one. Returns null if it may, or if GitHub did not
-   * reveal that.
+   * Explains why the current GitHub job is not allowed to dispatch workflows. The check starts no workflow. Returns
+   * null if the job is allowed to, or if GitHub's response does not show whether it is.
    */
   explainCannotDispatch(file: string): Promise<string | null>;
-  /** True if a workflow run can only be found when its `run-name` contains the request's id. */
+  /**
+   * True if a dispatched workflow run can be found only by the request's id in its `run-name`, as on GitHub Enterprise
+   * Server.
+   */
   readonly needsRunName: boolean;
   /** Starts a workflow run, unless one already exists for this request. */
   start(request: WorkflowRunRequest): Promise<WorkflowOutcome>;

@@ -27,7 +27,10 @@ export type RequestedVersion =
    * been sent.
    */
   | { readonly kind: 'manifest'; readonly manifest: Manifest; readonly template: Json | null }
-  /** With `isUrgent`, the canary is not compared with stable, so stable's pods need not be ready. */
+  /**
+   * Stable's previous pod template is released. With `isUrgent`, the canary is not compared with stable, so stable's
+   * pods need not be ready.
+   */
   | { readonly kind: 'previous'; readonly isUrgent?: true };
 
 /** The user's settings for the workload, from which discovery builds a `Target`. */
@@ -66,8 +69,8 @@ export interface Workload {
   readonly name: string;
   readonly permissions: readonly Permission[];
   /**
-   * Lists the reads that `resolve` needs: the Deployment, and the namespace's Services, autoscalers and Deployments.
-   * Kinds that the cluster does not serve are left out of the cache.
+   * Lists the objects that must be read to resolve the rollout's target: the Deployment, and the namespace's Services,
+   * autoscalers and Deployments. Kinds that the cluster does not serve are left out of the cache.
    */
   discoveryReads(request: WorkloadRequest): readonly ReadRef[];
   /**
@@ -79,8 +82,8 @@ export interface Workload {
     request: WorkloadRequest,
   ): { readonly write: WriteRequest | null; readonly findings: readonly Finding[] };
   /**
-   * Lists workloads of other kinds that the name might refer to. They are read only if the Deployment does not exist,
-   * and unreadable ones are skipped.
+   * Lists workloads of other kinds that the `deployment` input might refer to by mistake. They are read only if the
+   * Deployment does not exist, and unreadable ones are skipped.
    */
   sameNameWorkloads(request: WorkloadRequest): readonly ObjectRef[];
   /** Lists the names of the Services that select stable's pods, except those that this rollout created. */
@@ -94,9 +97,9 @@ export interface Workload {
     request: WorkloadRequest,
   ): { readonly target: UnroutedTarget | null; readonly findings: readonly Finding[] };
   /**
-   * Lists additional resources to copy for the canary if stable is scraped only through Services other than the
-   * route's. Returns none if they are not needed or cannot all be created. `cache` holds the discovered objects and the
-   * monitors that could be listed.
+   * Lists additional resources to copy so that Prometheus scrapes the canary too. They are needed if stable is scraped
+   * only through Services other than the route's. Returns none if they are not needed or cannot all be created. `cache`
+   * holds the discovered objects, and the Prometheus monitors, such as PodMonitors, that could be listed.
    */
   scrapedCopies?(cache: ObjectCache, request: WorkloadRequest, target: Target): readonly CopiedResource[];
   /**
@@ -110,8 +113,8 @@ export interface Workload {
    */
   runsVersion?(cache: ObjectCache, request: WorkloadRequest): boolean;
   /**
-   * Lists the reads that the methods below need. If `pods` is true, it includes the pods, for their errors and
-   * imageIDs.
+   * Lists the objects that must be in the cache to plan and observe the workload during a rollout. If `pods` is true,
+   * the pods are included, for their errors and imageIDs.
    */
   listReads(target: Target, pods: boolean): readonly ReadRef[];
   /**
@@ -125,13 +128,13 @@ export interface Workload {
     guard: FencingGuard,
   ): Result<readonly WriteRequest[], string>;
   /**
-   * Builds a Pod from the canary's template, for a dry run only. Admission control then rejects it up front, instead of
-   * rejecting the ReplicaSet's pods later.
+   * Builds a Pod from the canary's template, for a dry run only. If admission control would reject the canary's pods,
+   * the dry run shows this before the rollout starts.
    */
   samplePod(cache: ObjectCache, target: Target): WriteRequest;
   /**
-   * Describes the outside changes that this stage leaves in place, based on the same cache that the stage was planned
-   * from.
+   * Describes changes by someone else that this stage does not overwrite, such as an edit to the autoscaler. `cache`
+   * must be the one that the stage was planned from.
    */
   describeKeptChanges?(cache: ObjectCache, target: Target, stage: WorkloadStage): readonly string[];
   /**
@@ -147,8 +150,8 @@ export interface Workload {
    */
   podsExpression(cache: ObjectCache, target: Target): Readonly<Record<VersionRole, string | null>>;
   /**
-   * Returns true if a version is ready but scaled to zero because it gets no requests. Its lack of counted requests is
-   * then not missing data.
+   * Returns true if a version is ready but scaled to zero because it gets no requests. Empty request metrics are then
+   * expected, and do not count as missing data.
    */
   isAsleep?(cache: ObjectCache, target: Target, arm: VersionRole): boolean;
   /** Returns the list request that selects exactly the pods of one version. */
@@ -165,8 +168,8 @@ export interface Workload {
   /** Returns the reference to the object that runs the canary's pods. */
   getCanaryRef(target: Target): ObjectRef;
   /**
-   * Lists the existing objects that must be given fencing tokens. Objects that the rollout creates have them from the
-   * start.
+   * Lists the workload's existing objects on which the rollout must write its fencing tokens, which block writes from a
+   * run that has lost the lock. Objects that the rollout creates have the tokens from the start.
    */
   listFencedObjects(target: Target): readonly ObjectRef[];
   /** Lists the cached pods of one version, newest first, for reading their logs. */

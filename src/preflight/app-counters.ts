@@ -51,7 +51,10 @@ interface AppCounter extends PresetVariant {
 const REQUEST_COUNTER_NAME_PATTERN = '.*(http|request|response).*_(total|count)|.*([cC]ode|[sS]tatus)(_total)?';
 /** Metric and label names are restricted to safe characters, because they are inserted into queries and messages. */
 const SAFE_PROMETHEUS_NAME = /^[A-Za-z_]\w{0,119}$/;
-/** Matches counters of outgoing calls, scrapes, sizes and failures only, which cannot serve as a request total. */
+/**
+ * Matches the names of counters that cannot serve as an app's request total, because they count outgoing calls,
+ * scrapes, sizes, or only failures.
+ */
 const UNRELATED_COUNTER_NAME =
   /client|outgoing|outbound|egress|upstream|external|promhttp|size|bytes|active|error|fail|exception/i;
 const INCOMING_COUNTER_NAME = /^(?:https?_)?(?:requests?|responses?)_|(?:^|_)(?:server|incoming|inbound)_/;

@@ -82,7 +82,10 @@ export const calibrateMetrics = (
   return { metrics: calibratedMetrics, calibrations: Object.fromEntries(calibrations), findings };
 };
 
-/** True if a preset's history contains only health probes. The low-traffic check already warns about this. */
+/**
+ * True if all requests in stable's history for a preset's metric are health probes. The finding about missing history
+ * is then omitted, because the low-traffic check already warns.
+ */
 const hasOnlyProbeTraffic = (metric: EvidenceSpec, history: StableSamples['history']): boolean =>
   metric.signals !== undefined && computeHistoricalRequestRate(findMetricSample(history, metric)) === 0;
 

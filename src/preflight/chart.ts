@@ -7,8 +7,8 @@ export const isRouteInChart = ({ spec, target, fields }: Pick<RuleContext, 'spec
   const { chart } = spec;
   if (chart === undefined) return false;
   const writtenRefs = [
-    // `helm upgrade --force` replaces each object, which removes the fencing tokens that are needed to move traffic
-    // back.
+    // With `helm upgrade --force`, every route counts, whichever fields the router writes. Helm then replaces the whole
+    // object, which removes the fencing tokens that rollback patches require.
     ...target.routes.filter((ref) => chart.replacesObjects || fields[toCacheKey(ref)]?.length),
     ...[target.autoscaler, target.hpa].flatMap((autoscaler) => autoscaler?.ref ?? []),
   ];

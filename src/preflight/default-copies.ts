@@ -8,8 +8,8 @@ import type { WorkloadRequest } from '../ports/workload.ts';
 import { findDeniedPermissions } from './rbac.ts';
 
 /**
- * These kinds are copied only if `copy` lists them. Only one router reads them, so other users should not need the
- * permission to list them.
+ * These kinds are copied for the canary only if the `copy` input lists them. They matter to only one router, so users
+ * of other routers should not need the RBAC permission to list them.
  */
 const OPT_IN_COPY_KINDS: readonly CopiedKind[] = ['ApisixUpstream'];
 
@@ -27,8 +27,9 @@ const canCopyKind = async (
 };
 
 /**
- * Adds the policy kinds that are copied by default, because a policy that covers only stable would otherwise reject the
- * release. Objects in `allow` are not copied. Kinds without RBAC permissions are left to the cluster checks.
+ * Adds the kinds of policy that are copied for the canary by default. Without a copy, a policy that covers only
+ * stable's pods would make pre-flight reject the release. Objects that the `allow` input names are not copied. A kind
+ * that RBAC does not allow copying is skipped here, and left for the cluster checks to report.
  */
 export const withDefaultPolicyCopies = async (
   cluster: Cluster,

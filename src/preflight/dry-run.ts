@@ -69,9 +69,11 @@ export const buildPlannedWrites = ({
 }: DryRunInput): { readonly requests: readonly WriteRequest[]; readonly findings: readonly Finding[] } => {
   const { target, original, steps } = plan;
   const results = listWorkloadStages(plan).map((stage) => workload.planStage(seen, target, stage, guard));
-  // A selector switch writes nothing at weight 0, so the dry run uses its last step.
+  // With `route: selector`, which switches the Service's selector, nothing is written at weight 0. The dry run
+  // therefore uses the last step instead of the first.
   const step = target.selectors === undefined ? steps[0] : steps.at(-1);
-  // When traffic is split by pod count, the weight is the size of the canary Deployment, which does not exist yet.
+  // If traffic is split by pod count, no weight is dry-run. Setting one would scale the canary Deployment, which does
+  // not exist yet.
   if (plan.abilities.unit !== 'pods' && step !== undefined) {
     const traffic = { ...toWeightOnlyTraffic(step.weight), cohort: target.preview?.cohort ?? null };
     results.push(router.planTraffic(seen, target, traffic, guard, original));
@@ -136,7 +138,8 @@ const sendDryRunRequests = async (
 ): Promise<{ findings: readonly Finding[]; isTransient: boolean }> => {
   const { requests, findings } = buildPlannedWrites(input);
   const pod = input.workload.samplePod(input.seen, input.plan.target);
-  // The sample pod may already have been dry-run, because the cluster checks need the pod as admission leaves it.
+  // Pre-flight may already have dry-run the sample canary pod, to show the cluster checks what admission changes in it.
+  // If it was admitted then, it is not sent again.
   const isPodAdmitted = getCachedObject(input.seen, pod.ref) !== null;
   const sentRequests = requests.map((request) =>
     withAnnotationsMap(withoutFencingTokenTests(request, input), input.seen),
@@ -163,8 +166,8 @@ const sendDryRunRequests = async (
 };
 
 /**
- * Creates `metadata.annotations` first if the patch writes a weight annotation and the map is missing. In a real
- * rollout, the fencing token has created the map by then.
+ * Makes a dry-run patch create `metadata.annotations` first, if it writes a weight annotation to an object that has no
+ * annotations. A real rollout does not need this, because it has already written its fencing tokens as annotations.
  */
 const withAnnotationsMap = (request: WriteRequest, cache: ObjectCache): WriteRequest => {
   const annotationsPath = '/metadata/annotations';
@@ -182,8 +185,8 @@ const isWatchdogNameConflict = (request: WriteRequest, response: CallResult<unkn
   request.verb === 'create' && request.ref.kind === 'Job' && response.kind === 'conflict';
 
 /**
- * Reports an admission webhook that rewrites images to a mirror or adds to every pod template. Stable would then never
- * appear to run the new version.
+ * Reports an admission webhook that changes the released pod template, for example by rewriting images to a registry
+ * mirror. The stored template would never equal the requested one, so stable would never appear to run the new version.
  */
 const checkAdmissionRewritesTemplate = (
   { seen, plan, workload, guard }: DryRunInput,
@@ -216,8 +219,8 @@ const checkAdmissionRewritesTemplate = (
 };
 
 /**
- * Reports admission changes to the routes that the router creates. A default class or a webhook can assign them to a
- * different controller than the user's route.
+ * Reports admission changes to the extra routes that the router creates for the canary. A default IngressClass or a
+ * webhook can assign those routes to a different controller than the user's route.
  */
 const checkAdmissionRewritesRoute = (
   { seen, plan, router }: DryRunInput,
@@ -305,8 +308,8 @@ interface SamplePodInput {
 }
 
 /**
- * Adds the canary pod that the API server would create to the cache. If the pod is rejected, the later dry run sends it
- * again and reports the error.
+ * Dry-runs a sample canary pod, and adds the pod that the API server returns to the cache. A rejection is ignored here,
+ * because the later dry run of all writes sends the pod again and reports the error.
  */
 export const withSamplePod = async (
   { cluster, workload, signal }: SamplePodInput,

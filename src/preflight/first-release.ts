@@ -36,8 +36,8 @@ export const checkFirstRelease = async (
 };
 
 /**
- * Dry-runs a pod of the new Deployment. Otherwise admission would reject the ReplicaSet's pods later, with no error on
- * the Deployment's creation.
+ * Dry-runs a pod of the new Deployment. The API server accepts a Deployment even if admission would reject its pods, so
+ * a dry run of the Deployment alone would miss that error.
  */
 const dryRunSamplePod = async (
   { cluster, namespace, signal }: TemplateCheckInput,
@@ -92,9 +92,10 @@ const getAppImageRepository = (template: PodTemplate | undefined): string =>
   getImageRepository(template?.spec?.containers[0]?.image ?? '');
 
 /**
- * Reports a first release whose image already runs under another Deployment name. This may be a worker next to its web
- * app, or a manifest rendered with the wrong values. The latter would succeed while users stay on the old version, so
- * Helm's default release name needs an `allow`.
+ * Reports a first release whose image already runs in a Deployment with another name. That is normal for a worker next
+ * to its web app. It can also mean that the manifest was rendered with the wrong values, so that the release would
+ * succeed while users stay on the old version. A Deployment with Helm's default release name points to that mistake,
+ * and is rejected unless the `allow` input accepts it.
  */
 const checkAppAlreadyRunning = async (
   { cluster, namespace, signal }: TemplateCheckInput,

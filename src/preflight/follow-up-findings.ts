@@ -1,4 +1,5 @@
-// Adds the errors that the next run would hit to a rejection, so that the user can fix them all at once.
+// When pre-flight rejects a release, adds the errors that the next run would hit, so that the user can fix them all at
+// once.
 
 import { downgradeAllowedErrors } from '../findings/allow.ts';
 import type { RuleId } from '../findings/catalog/index.ts';
@@ -32,8 +33,9 @@ const listCachedServices = (discoveryCache: ObjectCache, namespace: string): rea
   getCachedList(discoveryCache, createListRef(SERVICE, namespace));
 
 /**
- * Reports a route that still points to an unmanaged Service with the canary's name, so that the user does not delete a
- * Service that has traffic. The reason code stays `object-exists`, which workflows rely on.
+ * Reports a route that points to a Service that has the canary Service's name, but that this action did not create.
+ * Without this finding, the user might delete that Service to free the name while it still gets traffic. The reason
+ * code stays `object-exists`, which workflows rely on.
  */
 export const checkRouteToConflictingService = async (
   { cluster, signal }: { readonly cluster: Cluster; readonly signal: AbortSignal },
@@ -89,8 +91,8 @@ const RULES_THAT_SUGGEST_REPLICAS: readonly RuleId[] = [
 ];
 
 /**
- * Extends advice to use `route: replicas` with the weights that the pod count allows, because other weights would be
- * rejected too.
+ * If a finding suggests `route: replicas`, adds which weights are possible with stable's number of pods. Otherwise the
+ * user could follow the advice, only to have the next run rejected for its weights.
  */
 const withReplicasWeightAdvice = (finding: Finding, { steps }: Pick<Spec, 'steps'>, podCount: number): Finding => {
   if (finding.advice === null || !RULES_THAT_SUGGEST_REPLICAS.some((rule) => rule === finding.rule)) return finding;

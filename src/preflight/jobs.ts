@@ -84,8 +84,8 @@ const EMPTY_PLACEHOLDER_ADVICE = {
 } as const;
 
 /**
- * Returns the selector of stable or the canary that matches these labels, as `key=value` text. Returns null if none
- * matches.
+ * Returns the Service's or Deployment's selector, for stable or the canary, that would select a pod with these labels.
+ * The result is `key=value` text, or null if no selector matches.
  */
 const findMatchingAppSelector = ({ plan: { target }, seen }: ReadyPreflight, labels: UnknownRecord): string | null => {
   const service = getCachedObject(seen, createObjectRef(SERVICE, target.namespace, target.service ?? ''));
@@ -121,8 +121,8 @@ const dryRunCheckJob = async (
     { ...creation, ref: createObjectRef(POD, namespace, name), body: JSON.parse(body) },
     options,
   );
-  // Only rejections by Kubernetes' built-in admission count, because a webhook may reject a pod just because no Job
-  // owns it.
+  // A rejection of the Job's sample pod is reported only if it comes from Kubernetes' built-in admission. A webhook may
+  // reject the sample just because no Job owns it, and still admit the real pod.
   if (podResponse.kind !== 'forbidden' || !podResponse.message.startsWith('pods "')) return [];
   const podFinding = toApiErrorFinding(podResponse, file, cluster.server);
   return podFinding.code === 'refused-by-cluster' ? [podFinding] : [];

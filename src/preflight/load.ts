@@ -42,7 +42,10 @@ export const listLoadTestPermissions = ({ load }: Pick<Spec, 'load'>): readonly 
   return [{ group: '', resource: 'pods/proxy', verbs, why: 'send the HTTP requests in `load` to both versions' }];
 };
 
-/** The load test before the first step lasts as long as that step, within these limits on the number of rounds. */
+/**
+ * The minimum and maximum number of one-second rounds in the load test that runs before the first step. Within these
+ * limits, the test lasts as long as that step.
+ */
 const LOAD_ROUND_LIMITS = { min: 10, max: 60 } as const;
 
 /**

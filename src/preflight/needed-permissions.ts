@@ -182,8 +182,9 @@ const listPossibleAutoscalerPermissions = (
 const SECURITY_POLICIES: readonly CopiedKind[] = ['NetworkPolicy', 'AuthorizationPolicy', 'PeerAuthentication'];
 
 /**
- * Once a policy kind can be listed, any policy that covers only stable must be copied. A Role that grants `list` on an
- * unread kind must therefore allow copies too, or the next run is rejected.
+ * Lists the RBAC permissions to copy kinds of policy that the release may turn out to need, such as those that cannot
+ * be listed yet. Once the printed Role grants `list`, the next run may find a policy that covers only stable. That run
+ * would be rejected unless the Role also allows copying the policy for the canary.
  */
 const listPolicyCopyPermissions = (
   kinds: readonly CopiedKind[],
@@ -220,8 +221,8 @@ const listExternalControllerPermissions = (
     );
 
 /**
- * A metrics provider's optional permissions are needed if the runner cannot reach the pods, which is only known at run
- * time.
+ * Lists the metrics provider's optional RBAC permissions as conditional ones. They are needed if the runner cannot
+ * reach pod IPs, which is only known at run time.
  */
 const listMetricsProviderPermissions = ({ sourcePermissions }: PermissionDiscoveryInput): readonly Permission[] =>
   sourcePermissions

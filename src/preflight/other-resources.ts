@@ -47,8 +47,9 @@ export const checkUnreleasedManifestObjects = async (
 };
 
 /**
- * Reports changed configuration that the pods reference. A checksum in the pod template starts a release, but the new
- * pods still read the old content.
+ * Reports configuration that the pods reference, and that differs between the manifest and the cluster. The `manifest`
+ * input releases only the pod template. A changed checksum in that template starts a release, but the new pods still
+ * read the old configuration.
  */
 const buildStaleConfigFindings = (file: string, staleConfigs: readonly ObjectComparison[]): readonly Finding[] => {
   if (staleConfigs.length === 0) return [];
@@ -79,8 +80,8 @@ const buildUnreleasedObjectFindings = (file: string, comparisons: readonly Objec
 };
 
 /**
- * Reports only the manifest objects that are known to differ from the cluster. Used if the pod template is unchanged,
- * because the user may have meant to release those objects.
+ * Reports only the manifest objects that are known to differ from the cluster. This is used if the pod template is
+ * unchanged: nothing is released then, although the user may have meant to release those objects.
  */
 export const checkChangedManifestObjects = async (
   cluster: Cluster,
@@ -101,14 +102,16 @@ const compareWithLiveObject = async (
   signal: AbortSignal,
 ): Promise<ObjectComparison> => {
   if (object.content === null || !shouldRead) return { object, outcome: 'unknown' };
-  // Only kinds with regular plurals have `content`, so the plural can be derived from the kind.
+  // The resource's plural can be derived from its kind here, because the manifest parser keeps `content` only for kinds
+  // with a regular plural.
   const { apiVersion, kind } = object;
   const type = { apiVersion, kind, plural: `${kind.toLowerCase()}${kind.endsWith('s') ? 'es' : 's'}` };
   const live = await cluster.read(createObjectRef(type, object.namespace ?? namespace, object.name), signal);
   if (live.kind === 'missing') return { object, outcome: 'missing' };
   if (live.kind !== 'ok') return { object, outcome: 'unknown' };
   const { content } = object;
-  // A ConfigMap is compared in both directions, because applying the file also removes the keys that it lacks.
+  // A ConfigMap also counts as changed if the cluster has keys that the manifest lacks, because applying the manifest
+  // would remove them.
   const members = object.kind === 'ConfigMap' ? ['data', 'binaryData'] : ['spec'];
   const isSame = members.every((member) =>
     object.kind === 'ConfigMap'

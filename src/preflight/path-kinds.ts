@@ -28,8 +28,9 @@ const toPathKind = ({ router, kind, word }: RouterKind, apiVersion: string): Tra
 });
 
 /**
- * Returns the served route kinds of these routers, each in a supported API version if possible. `servedVersions` is
- * null if API discovery failed. All kinds are then returned, and listing them shows which exist.
+ * Returns the route kinds of these routers that the cluster serves, each in a supported API version if possible. If API
+ * discovery failed, `servedVersions` is null and every kind is returned. Later list requests then show which kinds
+ * exist.
  */
 export const selectServedPathKinds = (
   routers: readonly TrafficRouter[],

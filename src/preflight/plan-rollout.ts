@@ -78,8 +78,8 @@ const buildPlanFromCache = (
     revertMs: getSelfHealWaitMs(
       listRouteOwners(cache, target.routes, router.listWrittenFields(cache, target)).map(({ owner }) => owner),
     ),
-    // The count is capped at the pinned `minReplicas`, because the autoscaler may remove pods that were added after
-    // that value was read.
+    // Stable's replica count is capped at the `minReplicas` to which the rollout pins the autoscaler. Pods above that
+    // number were added after the autoscaler was read, and it may remove them again.
     stableReplicas: Math.min(
       Math.max(stable.replicas, stable.ready),
       getPinnedMinReplicas(target) ?? Number.POSITIVE_INFINITY,

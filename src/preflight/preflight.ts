@@ -56,7 +56,8 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
   const { cluster, workload, namespace, signal } = initialInput;
   const { allow } = initialInput.spec.surroundings;
   const declaredPermissions = listDeclaredPermissions(initialInput);
-  // Warnings that the user acknowledged in `allow` are removed last, because the plan is built from warnings too.
+  // Warnings that the user acknowledged in `allow` are removed only when pre-flight returns. Until then they are
+  // needed, because parts of the plan are derived from warnings.
   const reject = async (findings: readonly Finding[]): Promise<PreflightResult> => ({
     kind: 'rejected',
     findings: withoutAllowedWarnings(await withCompleteRoleAdvice(initialInput, findings, declaredPermissions), allow),
@@ -125,7 +126,7 @@ export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightR
   findings.push(...(await checkLoadRequests(input, plan, cache)));
   if (!canDryRun) return reject(findings);
 
-  // 8. Dry-run every write, and add the notices that only concern a release that got this far.
+  // 8. Dry-run every write. Then add the remaining notices, which matter only if the release has not been rejected.
   findings.push(...(await checkWritesAreAdmitted(input, router, plan, cacheWithSamplePod)));
   findings.push(...checkMetricsConfigured(spec));
   if (spec.command === 'plan') findings.push(...checkSuspectImageNames(spec), ...input.sourceNotices);

@@ -80,7 +80,10 @@ export const buildAppCounterSelectedFinding = (spec: PresetSpec, variant: Preset
 
 const MAX_NAMED_COUNTERS = 5;
 
-/** Rejects app counters that may count either incoming or outgoing requests. Returns null if there are no counters. */
+/**
+ * Rejects `preset: auto` if the names of the app's counters do not show whether they count incoming or outgoing
+ * requests. Returns null if there are no counters.
+ */
 export const rejectAmbiguousCounters = (
   spec: PresetSpec,
   counters: readonly PresetVariant[],

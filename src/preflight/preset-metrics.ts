@@ -5,7 +5,10 @@ import type { CountedSpec, LatencySpec, PresetSpec } from '../model/spec.ts';
 import type { PresetVariant } from '../ports/preset.ts';
 import { HTTP_ERROR_PATTERN } from '../promql/statuses.ts';
 
-/** The initial signals of a preset's metric. `preset-signals.ts` completes them from stable's series. */
+/**
+ * The defaults for a preset metric's `signals`: its status, pod and route labels, health probes and baseline.
+ * `preset-signals.ts` fills them in from stable's series.
+ */
 const EMPTY_SIGNALS = {
   statusLabel: null,
   podLabel: null,

@@ -26,8 +26,8 @@ export const ALL_POD_MATCHERS: readonly string[] = [
 interface AlternativePodLabels {
   readonly pods: string;
   /**
-   * Selects any preset counter with these labels. This single query shows whether the presets are worth querying one by
-   * one.
+   * A selector for the request counters of all presets, with these alternative pod labels. If this one query finds
+   * nothing, the presets need not be queried one by one.
    */
   readonly anyCounterSelector: string;
 }

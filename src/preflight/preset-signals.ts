@@ -13,13 +13,13 @@ import { isStatusCodeOrClass, isStatusLabel } from '../promql/statuses.ts';
 import type { Ms } from '../util/units.ts';
 
 /**
- * Only this many of the busiest request routes are tracked from the start, which leaves room for routes that appear
- * during the rollout.
+ * The maximum number of request routes (URL paths or handlers) that are tracked from the start, busiest first. The
+ * limit leaves room for routes that first appear during the rollout.
  */
 const MAX_INITIAL_ROUTES = 20;
 /**
- * The baseline also considers this recent window, so that an incident that began just before the rollout is not blamed
- * on the new version.
+ * Stable's baseline failure ratio is the higher of two: over its whole history, and over this recent window. An
+ * incident that began just before the rollout is therefore not blamed on the new version.
  */
 const RECENT_WINDOW_MS: Ms = 2 * 60_000;
 
@@ -31,7 +31,8 @@ const findStatusLabel = (series: readonly Labels[]): string | null =>
     .find(([name, value]) => isStatusLabel(name) && isStatusCodeOrClass(value))?.[0] ?? null;
 
 /**
- * Returns the label that identifies the pod, or null. Linkerd's inbound proxy counts requests per pod, including health
+ * Returns the label that holds the pod name in a selector's series, or null if there is none. A selector for Linkerd's
+ * inbound proxy has `pod` even without matching on it, because that proxy counts each pod's requests, including health
  * probes.
  */
 const findPodLabel = (selector: string): string | null =>
@@ -47,8 +48,9 @@ const sortRoutesByRequestCount = (series: readonly Series[], routeLabels: readon
     .map(({ route }) => route);
 
 /**
- * Selects the health probes that the request counters may include. If route labels are paths, a probe appears under its
- * own path or not at all. If they are handler names, it may appear under any name.
+ * Selects the kubelet's health probes that the app's request counters may count as requests. If the counters are
+ * labelled by URL path, a probe appears under its own path or not at all. If they are labelled by handler name, a probe
+ * may appear under any name.
  */
 const selectCountedProbes = (
   podProbes: readonly PodProbe[],
@@ -65,8 +67,8 @@ const selectCountedProbes = (
 };
 
 /**
- * Completes the signals of a preset's metric from stable's series. `history` is null if the metrics provider keeps
- * none.
+ * Fills in a preset metric's `signals` from stable's series: which labels hold the status, route and pod, and which
+ * requests are health probes. `history` is null if the metrics provider keeps none.
  */
 export const withDetectedSignals = (
   metric: EvidenceSpec,

@@ -27,17 +27,20 @@ import { buildErrorRateMetric, buildLatencyMetric } from './preset-metrics.ts';
 import { listAlternativePodLabels, withAlternativePodLabels } from './preset-pod-labels.ts';
 
 /**
- * Returns whether the metrics provider has data for stable, or the error finding of its check. A `metric-not-found`
- * finding also means that there is no data. A finding that `allow` accepts means that the data would not show failures.
- * Any other finding means that the query failed or the data is unusable.
+ * Tests whether the metrics provider has stable's data for a metric. The test may return an error finding instead.
+ *
+ * The code `metric-not-found` means that there is no data. A finding that users can override with `allow` means that
+ * there is data, but it would not show failed requests. Any other finding means that the query failed or the data is
+ * unusable.
  */
 export type MetricProbe = (metric: MetricSpec) => Promise<Result<boolean, Finding>>;
 
 /**
- * Resolves each `preset` to counter and latency metrics that have data for stable. `auto` takes the first preset that
- * has data and distinguishes the versions, and a note says which. `ceiling`, `floor` and `slo` apply to failures only.
- * A preset that cannot distinguish the versions is rejected. Queries run in sequence, and stop once the provider is
- * unreachable.
+ * Resolves each `preset` to counter and latency metrics that have data for stable. A preset that cannot distinguish
+ * canary from stable is rejected. `preset: auto` takes the first usable preset, and reports its choice in a note.
+ *
+ * The settings `ceiling`, `floor` and `slo` apply to the error rate, not to latency. Queries run in sequence, and stop
+ * once the provider is unreachable.
  */
 export const resolvePresets = async (
   configuredMetrics: readonly ConfiguredMetric[],
@@ -118,8 +121,8 @@ const resolveFromAppCounters = async (
 };
 
 /**
- * Resolves the first preset that has data, or stops at the first query that fails. Otherwise the problem lists why each
- * preset is unusable.
+ * Resolves the first preset that has data for stable, and stops early if a query fails. If no preset has data, returns
+ * the reason why each one is unusable.
  */
 const resolveFirstPresetWithData = async (
   spec: PresetSpec,
@@ -152,8 +155,8 @@ const findPresetVariantWithData = async (
   probe: MetricProbe,
 ): Promise<PresetMatch | PresetMiss | { readonly kind: 'query-failed'; readonly finding: Finding }> => {
   const inseparableReason = explainInseparablePreset(preset, target);
-  // An explicitly named preset always reports why it cannot distinguish the versions. With `auto`, a preset without
-  // variants reports it only if the provider has its series.
+  // A preset that cannot distinguish canary from stable is reported at once, with one exception. If `preset: auto`
+  // tries a preset that has no query variants, it is reported only if the provider turns out to have its series.
   if (inseparableReason !== null && (spec.preset !== AUTO_PRESET || preset.variants.length > 0))
     return { kind: 'blended', preset, why: inseparableReason };
   const variants = preset.variants.filter((variant) => explainUnsuitableVariant(variant, target) === null);
@@ -203,8 +206,8 @@ const explainUnsuitableVariant = (variant: PresetVariant, target: Target): strin
 };
 
 /**
- * Returns the routes' protocols. An HTTPRoute or a workload without a route may carry gRPC too, so the result is then
- * `open` and the metrics decide.
+ * Returns `grpc` if all routes are GRPCRoutes, `both` if some are, and otherwise `open`. An HTTPRoute or a workload
+ * without a route may carry gRPC too, so with `open` the available metrics determine the protocol.
  */
 const detectRouteProtocols = ({ routes }: Target): 'grpc' | 'both' | 'open' => {
   const grpcRouteCount = routes.filter(({ kind }) => kind === 'GRPCRoute').length;
@@ -237,8 +240,9 @@ const buildPresetMetrics = async (
 };
 
 /**
- * Builds a preset's metrics, falling back to the app's own histogram, which may have a non-standard name. The preset's
- * advice on scraping is replaced, because the pods are evidently scraped.
+ * Builds a preset's metrics. If an application preset's standard latency histogram has no data, the app's own histogram
+ * is used, whatever its name. The preset's usual advice to set up scraping is replaced, because its request counter
+ * shows that the pods are scraped.
  */
 const buildMetricsWithAppHistogram = async (
   spec: PresetSpec,

@@ -114,8 +114,8 @@ const createKubeObject = (
 };
 
 /**
- * The Role does not allow deleting pods. Instead, an empty ConfigMap owns the pod, and deleting it garbage-collects the
- * pod.
+ * Deletes the temporary pod that pulled an image. The action's Role does not allow deleting pods, so an empty ConfigMap
+ * owns the pod. Deleting that ConfigMap makes Kubernetes garbage-collect the pod.
  */
 const deletePullPod = async (
   { cluster, namespace }: DigestPullContext,
@@ -131,8 +131,8 @@ const deletePullPod = async (
 };
 
 /**
- * Deletes the pull pods that killed runs left behind. A pod younger than the timeout is kept, because another run may
- * still be waiting for it.
+ * Deletes the temporary image-pull pods that killed runs left behind. A pod younger than the pull timeout is kept,
+ * because another run may still be waiting for it.
  */
 const deleteLeftoverPullPods = async (context: DigestPullContext, selector: string): Promise<void> => {
   const { cluster, clock, namespace, timeoutMs } = context;

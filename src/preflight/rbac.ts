@@ -42,8 +42,10 @@ type DeniedPermission = Permission & { readonly namespace: string };
 
 /**
  * Checks all permissions at once with SelfSubjectAccessReview. Reports the missing ones in one finding, with a Role and
- * RoleBinding for each namespace. If `isDenied` is set, an API call was already denied, so missing conditional
- * permissions alone are reported too.
+ * RoleBinding for each namespace.
+ *
+ * Conditional permissions, which only some clusters need, are normally reported only together with a missing required
+ * one. Set `isDenied` after an API call was denied, to report them on their own too.
  */
 export const checkRbacPermissions = async (
   cluster: Cluster,
@@ -81,7 +83,8 @@ export const checkRbacPermissions = async (
   );
   const hasValidNamespace = (permission: Pick<DeniedPermission, 'namespace'>): boolean =>
     (namespaceFindings[fullyDeniedNamespaces.indexOf(permission.namespace)] ?? null) === null;
-  // Credentials with no permissions in a namespace also lack the optional ones.
+  // If every checked permission is denied in a namespace, the optional ones are assumed to be missing too, and are
+  // added to the printed Role.
   const permissionsToGrant = [
     ...deniedRequired,
     ...deniedConditional.map((permission) => ({

@@ -74,7 +74,10 @@ interface RoutedTarget {
   readonly spec: Spec;
   readonly target: Target;
   readonly selection: RouteSelection;
-  /** The findings so far, including those about the manifest. Only errors about the image can be among them. */
+  /**
+   * The findings so far, including those about the manifest. They contain no errors, except possibly about the `image`
+   * input.
+   */
   readonly findings: readonly Finding[];
   /** The declared RBAC permissions, and those that the route and the target add. */
   readonly permissions: readonly Permission[];
@@ -117,7 +120,7 @@ export const resolveRoutedTarget = async (
 
   const preview = withPreviewAndMirror(resolution.target, spec, selection.router, input.routers);
   const targetFindings = downgradeAllowedErrors([...findings, ...preview.findings], allow);
-  // Image errors do not affect the other checks, so those still run.
+  // An error about the `image` input does not end pre-flight here, because the remaining checks do not depend on it.
   if (hasErrors(targetFindings.filter(({ where }) => where !== 'image'))) {
     const conflictFindings = await checkRouteToConflictingService(input, preview.target, selection, cache);
     return reject([...conflictFindings, ...targetFindings]);

@@ -15,7 +15,8 @@ import {
 } from './unsupported-routes.ts';
 
 /**
- * Adds advice on skipping discovery. The failing kind may be unused, such as a CRD whose conversion webhook is gone.
+ * Adds the advice to name the route, which skips route discovery. Discovery can fail on a kind that the user does not
+ * even use, such as a CRD whose conversion webhook is gone.
  */
 export const withSkipDiscoveryAdvice = (discoveryFinding: Finding): Finding => {
   const { advice } = discoveryFinding;
@@ -84,8 +85,9 @@ const REPLICAS_ROUTE_ADVICE = 'Without a router that can split requests, `route:
 const MAX_OTHER_NAMESPACE_ROUTES = 10;
 
 /**
- * Finds routes to the Service in other namespaces, formatted for the `route` input. They are only suggested, because
- * the action never writes to another namespace unless asked. Most credentials cannot list them.
+ * Finds routes in other namespaces that point to the Service, formatted for the `route` input. They are only suggested
+ * to the user, because the action never writes to another namespace unless asked. Most credentials cannot list routes
+ * across namespaces, and then none are found.
  */
 const findRoutesInOtherNamespaces = async (
   cluster: Cluster,

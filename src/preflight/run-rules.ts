@@ -13,8 +13,8 @@ import { mergeCaches } from '../rollout/reconciler/observe.ts';
 type ListResponse = CallResult<readonly KubeObject[]>;
 
 /**
- * Runs every cluster check on the cached objects and on the lists that the check requests. Kinds that cannot be listed
- * are reported as not checked.
+ * Runs every cluster check on the cached objects, after listing the additional resource kinds that each check needs.
+ * Kinds that cannot be listed are reported as not checked.
  */
 export const runClusterChecks = async (
   cluster: Cluster,

@@ -1,4 +1,5 @@
-// Copies stable's metrics Services and monitors for the canary, if the cluster accepts the copies.
+// Copies stable's metrics Services and Prometheus monitors for the canary, so that it is scraped too. Nothing is copied
+// unless the cluster accepts the copies.
 
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { asBuiltInKind } from '../kube/objects/built-in.ts';
@@ -30,8 +31,8 @@ interface CopiesInput {
 }
 
 /**
- * Adds monitors and ResourceQuotas to the cache. Listing them is optional, so unreadable kinds are omitted and the
- * cluster checks report that.
+ * Adds ResourceQuotas and Prometheus monitors, such as PodMonitors, to the cache. The RBAC permission to list them is
+ * optional, so a kind that cannot be read is left out. The cluster checks report such kinds later.
  */
 const withMonitorsAndQuotas = async (
   { cluster, signal }: CopiesInput,
@@ -59,8 +60,9 @@ const countRemainingServiceQuota = (quota: KubeObject, existingCount: number): n
 };
 
 /**
- * Explains which ResourceQuota cannot fit all new Services, or returns null. Dry runs miss this, because each is
- * counted alone: with room for one Service, both the canary's and the copy would be accepted.
+ * Explains which ResourceQuota has no room for all the Services that the rollout creates, or returns null. Dry runs
+ * miss this, because each request is counted alone. With room for one more Service, both the canary Service and the
+ * canary's copy of the metrics Service would pass.
  */
 const explainServiceQuotaShortage = (
   cache: ObjectCache,
@@ -79,7 +81,10 @@ const explainServiceQuotaShortage = (
     : `ResourceQuota ${exhaustedQuota.metadata.name} does not allow ${neededCount} more Services`;
 };
 
-/** A timeout or throttling is not a rejection. The dry run of the whole plan retries the request later. */
+/**
+ * True unless a dry run timed out or was throttled. Those failures do not mean that the cluster rejects the object, and
+ * the later dry run of the whole plan sends it again.
+ */
 const isDefiniteRejection = ({ kind }: CallResult<unknown>): boolean => kind !== 'unreachable' && kind !== 'throttled';
 
 const dryRunScrapeCopies = async (

@@ -1,4 +1,4 @@
-// Tests the queries and thresholds that config validation found suspicious against stable's data.
+// Uses stable's data to confirm or dismiss the suspicions that config validation raised about queries and thresholds.
 
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../findings/metric-allowances.ts';
@@ -10,8 +10,8 @@ import { formatMetricLocation } from './preset-findings.ts';
 type StableSampler = (metric: MeasuredSpec) => Promise<Sample | undefined>;
 
 /**
- * Reports the suspicious queries and thresholds that stable's data confirms. Nothing is reported if the provider does
- * not respond.
+ * Reports a query or threshold that config validation found suspicious, if stable's data confirms the suspicion.
+ * Nothing is reported if the metrics provider does not respond.
  */
 export const confirmSuspectQueries = async (
   metrics: readonly MetricSpec[],

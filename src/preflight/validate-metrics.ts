@@ -119,8 +119,8 @@ const validateMetricsOnce = async (
     ...downgradeAllowedErrors([...resolution.findings, ...providerFindings.map(downgradeIfDryRun)], allow),
     ...notices.filter(({ where }) => customMetricNames.some((name) => where === formatMetricLocation({ name }))),
   ];
-  // The analysis is calibrated for the first step, because variance between pods matters most when the canary has the
-  // fewest.
+  // The analysis is calibrated for the canary's size at the first step. The canary has the fewest pods then, so
+  // differences between individual pods affect its metrics most.
   const stablePods = input.workload.observe(cache, target).stable?.replicas ?? 1;
   const canaryPods = Math.max(1, Math.ceil(((spec.steps[0]?.weight ?? 0) / 10_000) * stablePods));
   const result = { metrics: resolution.metrics.map(withoutStableChecks), scrapeIntervalMs, counterIntervalMs, paceMs };
@@ -192,7 +192,10 @@ const listReleasedContainerProbes = (
   return probes.filter(({ container }) => releasedContainers.length === 0 || releasedContainers.includes(container));
 };
 
-/** Adds the query variants that each preset derives from the route objects. */
+/**
+ * Adds the query variants that a preset builds from the route objects, such as Traefik's service names for an
+ * IngressRoute.
+ */
 const withRouteSpecificVariants = (
   { presets }: MetricsCheckInput,
   target: Target,
@@ -253,7 +256,8 @@ const createDryRunMetricDowngrader = (
 };
 
 /**
- * Checks a metric's selectors against stable's data: they must select counters, and must not count stable as failing.
+ * Checks a metric's selectors against stable's data. They must select counters rather than gauges, and `failures` must
+ * not match nearly all of stable's requests.
  */
 const checkSelectorsAgainstHistory = (
   { command }: Spec,
@@ -268,7 +272,7 @@ const checkSelectorsAgainstHistory = (
   const sample = historySample?.kind === 'counters' ? historySample : findMetricSample(current, metric);
   const failureFinding = checkStableFailsNearlyAll(formatMetricLocation(metric), sample);
   if (failureFinding === null) return [];
-  // During `command: rollback`, stable may well be failing every request.
+  // For `command: rollback`, this finding is only a warning, because stable may really be failing every request.
   return [command === 'rollback' ? { ...failureFinding, severity: 'warning' } : failureFinding];
 };
 

@@ -30,8 +30,9 @@ export const checkNamespaceExists = async (
 };
 
 /**
- * Checks that the namespace exists if all its lists are empty, because that is how a missing namespace appears to a
- * cluster admin. `mayBeFirstRelease` is true if a manifest could create the Deployment.
+ * Checks that the namespace exists if every list request in it returned no objects. For credentials with cluster-wide
+ * permissions, a missing namespace gives empty lists rather than an error. `mayBeFirstRelease` is true if a manifest
+ * could create the Deployment.
  */
 export const checkEmptyNamespaceExists = async (
   cluster: Pick<Cluster, 'read' | 'list'>,

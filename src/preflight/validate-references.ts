@@ -53,8 +53,8 @@ export const checkConfigReferences = async (
     ...(await buildMissingReferenceFindings(cluster, source, missing, signal)),
     ...lookups.flatMap((lookup) => checkConfigMapKeys(lookup, source)),
   ];
-  // Unchecked references are not reported for a rollback, which should be fast. The previous version's pods already ran
-  // with these objects.
+  // For `command: rollback`, which should be fast, ConfigMaps and Secrets that could not be checked are not reported.
+  // The previous version's pods already ran with them.
   if (source.manifest === null) return findings;
   const uncheckedReferences = [
     ...unreadableLookups.map(({ reference }) => reference),
@@ -122,8 +122,8 @@ const formatApplyFirstAdvice = ({ file }: Manifest, { line }: ManifestObject): s
   `It is defined in ${file} on line ${line}. Apply it before the release, because only the Deployment is taken from that file.`;
 
 /**
- * Points to the manifest line that defines a missing object. Admission rejects a pod whose ServiceAccount or
- * PriorityClass does not exist yet, and names that object.
+ * If admission rejected a pod because an object is missing, and the manifest defines that object, adds advice with its
+ * line in the manifest. This happens for a ServiceAccount or PriorityClass that has not been applied yet.
  */
 export const withManifestLocationAdvice = (admissionFinding: Finding, manifest: Manifest | null): Finding => {
   const lowerCaseMessage = admissionFinding.message.toLowerCase();
@@ -154,8 +154,8 @@ const formatMissingReferenceAdvice = (
 };
 
 /**
- * True if `part` appears in `name` between dashes. Kustomize adds a hash or a prefix to names, and Helm adds the
- * release name.
+ * True if `part` appears in `name` as whole dash-separated words. This finds a renamed object to suggest, because
+ * Kustomize adds a hash or a prefix to names, and Helm adds the release name.
  */
 const isNameSegment = (part: string, name: string): boolean => `-${name}-`.includes(`-${part}-`);
 

@@ -40,7 +40,10 @@ export const readRoutesAndWorkload = async (
   return missingRouteFindings.length > 0 ? problem(missingRouteFindings) : ok({ target, cache });
 };
 
-/** Checks the routes themselves, the names of the objects that the router creates, and the inputs that it affects. */
+/**
+ * Checks that the router supports the routes, and that the names of the objects it will create are free. Also warns
+ * about inputs that work differently with `route: selector`.
+ */
 export const checkRoutesCanBeSplit = (
   spec: Spec,
   router: TrafficRouter,

@@ -47,8 +47,8 @@ const buildWeightGranularityFinding = (
 };
 
 /**
- * Returns the router's capabilities for these routes. Unless their controller is known to support the finest weights,
- * the plan uses coarser ones, with a warning if that changes a weight.
+ * Returns the router's capabilities for these routes. Unless the routes' controller is known to support the router's
+ * finest weight increment, the plan uses a coarser increment. A warning is added if that changes a configured weight.
  */
 export const resolveWeightGranularity = async (
   { cluster, spec, signal }: { readonly cluster: Cluster; readonly spec: Spec; readonly signal: AbortSignal },

@@ -20,7 +20,8 @@ import { findNodesByName, getNodeText, listSyntaxNodes, parseSyntaxTree, parseTr
 export const COUNTER_FUNCTIONS: readonly string[] = ['rate', 'irate', 'increase'];
 
 /**
- * Returns the distinct range durations of the selectors that select one version, joined into a string for comparison.
+ * Returns the distinct range durations, such as `[5m]`, of the selectors that are specific to canary or stable. They
+ * are joined into one string, so that two expressions are easy to compare.
  */
 const joinVersionRangeDurations = (expression: Expression): string => {
   const durations = listSubexpressions(expression)
@@ -63,8 +64,8 @@ export const isProportionalToEventCount = (expression: Expression | null | undef
 type LookbackKind = 'nothing' | 'window' | 'range';
 
 /**
- * Classifies a query's lookback from the raw syntax tree, which has range and offset nodes even for MetricsQL that is
- * invalid PromQL.
+ * Classifies how far back a query reads. The raw syntax tree is used instead of the parsed expression, because it shows
+ * ranges and offsets even for a MetricsQL query that is not valid PromQL.
  */
 export const classifyQueryLookback = (query: string): LookbackKind => {
   const windows = findPlaceholders(query).filter(({ name }) => name === 'window');
@@ -83,14 +84,17 @@ export interface RangeSelector {
   /** The name of the PromQL function that the range is passed to, such as `rate`. */
   readonly functionName: string;
   readonly selector: string;
-  /** The length of the range. It is 0 for `{{window}}`, which never has to be shortened or prorated. */
+  /**
+   * The length of the range, or 0 for `{{window}}`. The action chooses that window itself, so it never has to be
+   * shortened or prorated to exclude older data.
+   */
   readonly ms: Ms;
   readonly at: RangeExpression['at'];
 }
 
 /**
- * Lists the range selectors that select one version. Returns none if the query has a subquery, `offset` or `@`, because
- * those look back regardless of the range.
+ * Lists a query's range selectors that are specific to canary or stable. Returns none if the query has a subquery,
+ * `offset` or `@`, because such a query would still read older data after its ranges were shortened.
  */
 export const listVersionRangeSelectors = (expression: Expression | null): readonly RangeSelector[] => {
   const parts = listSubexpressions(expression);
@@ -112,8 +116,9 @@ export const listVersionRangeSelectors = (expression: Expression | null): readon
 export const isCounterRange = ({ functionName }: RangeSelector): boolean => COUNTER_FUNCTIONS.includes(functionName);
 
 /**
- * True if a shorter range gives the same value apart from noise. A peak or a sum would shrink with the range, which
- * could make a healthy canary look worse.
+ * True if the query is an average, rate or ratio, whose value stays the same over a shorter range, apart from noise.
+ * Only then may stable's range be shortened to match the canary's. Stable's peak or sum would shrink with the range,
+ * which could make a healthy canary look worse.
  */
 export const isAverageOverRange = (
   expression: Expression | null,

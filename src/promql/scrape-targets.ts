@@ -8,9 +8,12 @@ import {
 } from './expression.ts';
 
 /**
- * Builds selectors that have series as soon as a version is scraped, for a query whose own series may only appear with
- * the first error. Only the matchers with placeholders are kept. The query's own metrics come first, then `up`, which
- * Prometheus writes on every scrape (https://prometheus.io/docs/concepts/jobs_instances/).
+ * Builds selectors that show whether a version's pods are scraped yet. The query itself may not show this, because its
+ * series may only appear with the first error.
+ *
+ * Each selector keeps only the query's label matchers that contain placeholders. Selectors for the query's own metrics
+ * come first, then those for `up`, which Prometheus writes on every scrape
+ * (https://prometheus.io/docs/concepts/jobs_instances/).
  */
 export const buildScrapeTargetSelectors = (query: string): readonly string[] => {
   const metricSelectors: string[] = [];

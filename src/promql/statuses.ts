@@ -64,7 +64,10 @@ export const GRPC_ERROR_PATTERNS = {
   capitals: buildGrpcErrorPattern(GRPC_UPPER_CASE_NAMES),
 };
 
-/** The labels of histograms and summaries whose values all exist from the first scrape. */
+/**
+ * The bucket and quantile labels of histograms and summaries. All their values exist from the first scrape, so a value
+ * that is missing now will not appear later.
+ */
 export const FIXED_VALUE_LABELS: readonly string[] = ['le', 'quantile'];
 
 /** True if a matcher selects numeric gRPC error codes but not OK, which is 0. */
@@ -125,8 +128,9 @@ const FAILURE_VALUES = [
 ];
 
 /**
- * True if a matcher on any label selects only errors, of any kind. A `!=` or `!~` matcher needs to exclude just one
- * spelling of success, because the label never has the others.
+ * True if a label matcher selects errors of any kind and no successes, whatever the label's name. A `!=` or `!~`
+ * matcher qualifies if it excludes any one spelling of success, such as `200` or `ok`, because a label uses only one
+ * spelling.
  */
 export const selectsOnlyErrors = (matcher: LabelMatcher): boolean => {
   const { label, operator, matches } = matcher;
@@ -143,8 +147,9 @@ export const selectsServerErrors = ({ label, matches }: LabelMatcher): boolean =
   !FIXED_VALUE_LABELS.includes(label) && !['', '200', '2xx'].some(matches) && ['500', '503'].some(matches);
 
 /**
- * True if a matcher is meant to exclude server errors. Labels with `error` in their name are exempt, because they only
- * appear with the first error.
+ * True if a negative label matcher, such as `code!~"5.."`, is meant to exclude server errors. Always false for a label
+ * with `error` in its name. Such a label only appears with the first error, so its absence must not be reported as a
+ * mistake.
  */
 export const excludesServerErrors = (matcher: LabelMatcher): boolean => {
   const { label, operator, matches } = matcher;
@@ -153,9 +158,10 @@ export const excludesServerErrors = (matcher: LabelMatcher): boolean => {
 };
 
 /**
- * True if only failed requests have the matcher's label. This holds for OpenTelemetry's `error.type`, which .NET also
- * writes (https://opentelemetry.io/docs/specs/semconv/http/http-metrics/). It is also assumed when the matcher accepts
- * any value, because successes with that label would count as failures.
+ * True if only failed requests have the label that a failure matcher tests. This holds for OpenTelemetry's
+ * `error.type`, which .NET also writes (https://opentelemetry.io/docs/specs/semconv/http/http-metrics/). It is also
+ * assumed if the matcher accepts success values such as `200` and `ok`, because that matcher only makes sense if
+ * successful requests lack the label.
  */
 export const isFailureOnlyLabel = ({ label, matches }: LabelMatcher): boolean =>
   /^error[._]type$/.test(label) || ['200', 'ok', 'success'].every(matches);
@@ -173,7 +179,10 @@ const STATUS_WILDCARD_PATTERN = String.raw`(?:[1-5]|\[[1-5-]+\])(?:\.\.|\d\.|\.[
 /** Matches regexes of status codes, such as `5..`, `5.*`, `[45]..`, `5\d\d` and `4..|5..`, but not `1.2.3`. */
 const STATUS_REGEX_PATTERN = new RegExp(`^${STATUS_WILDCARD_PATTERN}(?:\\|${STATUS_WILDCARD_PATTERN})*$`);
 
-/** Whether a matcher that selects no series yet can match later, given the label's current values. */
+/**
+ * A prediction of whether a label matcher that selects no series yet can match later, based on the label's current
+ * values.
+ */
 export type MatchPrediction =
   /** The label's values come from a known set, and the matcher accepts some values of that set. */
   | { readonly kind: 'will' }
@@ -195,8 +204,8 @@ const KNOWN_WORD_SETS: readonly (readonly string[])[] = [
 const KNOWN_VALUE_SETS = [...KNOWN_WORD_SETS, GRPC_CODE_NUMBERS];
 
 /**
- * True if the label uses the other spelling of gRPC codes. `OK` exists in both, but a value such as `Internal` shows
- * that `INTERNAL` will never appear.
+ * True if a label's values spell gRPC codes differently from `list`: `Internal` instead of `INTERNAL`, or the reverse.
+ * The names in `list` will then never appear. `OK` is the same in both spellings, so it proves nothing.
  */
 const usesOtherGrpcSpelling = (list: readonly string[], values: readonly string[]): boolean => {
   if (list !== GRPC_CODE_NAMES && list !== GRPC_UPPER_CASE_NAMES) return false;
@@ -204,7 +213,10 @@ const usesOtherGrpcSpelling = (list: readonly string[], values: readonly string[
   return values.some((value) => otherSpelling.includes(value) && !list.includes(value));
 };
 
-/** Other label values that mean a failure. A matcher that accepts one of them is not limited to HTTP statuses. */
+/**
+ * Words that apps use as label values for a failure. A matcher that accepts one of them may match later even on a label
+ * that never holds HTTP statuses.
+ */
 const FAILURE_WORDS: readonly string[] = [
   'error',
   'ERROR',
@@ -241,14 +253,16 @@ export const predictFutureMatch = (matcher: LabelMatcher, values: readonly strin
   if (values.every(isHttpStatusClass)) return { kind: 'never', instead: suggestStatusClassMatcher(matcher, classes) };
   const matchesOnlyStatuses =
     [...HTTP_STATUS_CODES, ...HTTP_STATUS_CLASSES].some(matches) && !FAILURE_WORDS.some(matches);
-  // An app that reports custom words, or 0 for success, may still report the HTTP status of a failure.
+  // A matcher for HTTP statuses is ruled out only if all of the label's values come from known sets of words. An app
+  // that reports custom words, or 0 for success, may still report the HTTP status of a failure.
   const hasOnlyKnownWords = values.every((value) => KNOWN_WORD_SETS.some((list) => list.includes(value)));
   return matchesOnlyStatuses && hasOnlyKnownWords ? { kind: 'never', instead: null } : { kind: 'open' };
 };
 
 /**
- * True if the matcher's value contains a word. A request without a response has no status, so apps report a reason such
- * as `timeout` instead. `5xx` does not count as a word.
+ * True if a matcher's value contains a word, such as `timeout`, but not `5xx`. Such a matcher may match later even if
+ * the label has only status codes so far, because apps report a reason instead of a status for a request without a
+ * response.
  */
 const hasWordValue = ({ value }: LabelMatcher): boolean => /[a-wyz]{2}/i.test(value);
 

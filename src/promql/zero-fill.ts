@@ -12,9 +12,12 @@ import {
 
 export interface ZeroFilledQuery {
   readonly query: string;
-  /** The error selectors that may match no series in the rewritten query. */
+  /** The selectors for failed requests that the rewritten query treats as 0 if they match no series. */
   readonly selectors: readonly string[];
-  /** The error selectors as reports show them, with only their error matchers, such as `r{code=~"5.."}`. */
+  /**
+   * The selectors for failed requests, shortened for reports to the matchers that select errors, such as
+   * `r{code=~"5.."}`.
+   */
   readonly displaySelectors: readonly string[];
 }
 
@@ -35,7 +38,7 @@ const ARITHMETIC_NODES = ['Add', 'Sub', 'Mul', 'Div'];
  */
 export const zeroFillErrorSeries = (query: string): ZeroFilledQuery | null => {
   const top = parseSyntaxTree(query);
-  // The query may be MetricsQL, whose structure is unknown, so it is not rewritten.
+  // A query with a syntax error may be valid MetricsQL. Its structure is then unknown, so it is not rewritten.
   if (hasSyntaxError(top)) return null;
   const edits: { from: number; to: number; text: string }[] = [];
   const selectors = new Set<string>();
@@ -80,8 +83,8 @@ const toAnyStatusSelector = (text: string): { readonly text: string; readonly di
 };
 
 /**
- * Finds the expression around a selector up to the first arithmetic operator, or else the whole query. Returns null if
- * that expression would not be 0 without failures.
+ * Finds the part of a query that counts failures, such as `sum(rate(…))`, by walking up from a failure selector to the
+ * first arithmetic operator or to the whole query. Returns null if that part would not be 0 when nothing fails.
  */
 const findErrorCountExpression = (selector: SyntaxNode): SyntaxNode | null => {
   let node = selector;
@@ -99,8 +102,8 @@ const isArithmeticNode = (node: SyntaxNode): boolean =>
   [...ARITHMETIC_NODES, 'BoolModifier'].some((name) => node.getChild(name) !== null);
 
 /**
- * Detects `(sum by (namespace) (…) or vector(0)) / sum by (namespace) (…)`. That zero has no labels, so it matches no
- * series of the divisor.
+ * Detects an ineffective fallback such as `(sum by (namespace) (…) or vector(0)) / sum by (namespace) (…)`. The
+ * `vector(0)` has no labels, so it matches no series of the divisor, and the result is still empty.
  */
 const hasUnmatchedZeroFallback = (orNode: SyntaxNode, part: SyntaxNode): boolean => {
   const isZero = getCalledFunctionName(orNode.lastChild) === 'Vector';

@@ -75,7 +75,8 @@ const chooseProvidersBySampling = async (
     const samples = batch.length === 0 ? [] : await runQueries(source, batch);
     const batchResults = batch.map((query, index) => ({ query, sample: samples[index] }));
     for (const [name, results] of Map.groupBy(batchResults, ({ query }) => query.metric)) {
-      // The canary's samples decide the choice of provider only if there is no query for stable.
+      // A metric is assigned to the provider that has data for stable. The canary's data is used for that choice only
+      // if there is no query for stable.
       const stableResults = results.filter(({ query }) => query.arm === 'stable');
       const hasMetric = (stableResults.length === 0 ? results : stableResults).some(({ sample }) =>
         hasCounterData(sample),
@@ -95,7 +96,10 @@ interface PodDiscoveryResult {
   readonly unassignedQueries: readonly BoundQuery[];
   /** The findings that explain why the pod sources cannot serve a metric, by metric name. */
   readonly findingsByMissingMetric: ReadonlyMap<string, readonly Finding[]>;
-  /** Unassigned metrics that the pods do expose, but that are usable only with `allow`. */
+  /**
+   * The metrics that were assigned to no provider although the pods expose them, because they have an error that the
+   * user must accept in `allow`.
+   */
   readonly fallbackByMetric: ReadonlyMap<string, FallbackPodSource>;
   readonly intervalMs: Ms | null;
 }
@@ -116,7 +120,8 @@ const checkAllProviders = async (
   queries: readonly BoundQuery[],
   signal: AbortSignal,
 ): Promise<ProviderCheckResult> => {
-  // Earlier choices of provider are forgotten, because a preset tries several queries under one metric name.
+  // The providers that were chosen earlier for these metrics are forgotten. A preset tries several queries under one
+  // metric name, and each query needs its own choice.
   for (const { metric } of queries) providerByMetric.delete(metric);
   const podDiscovery = await discoverMetricsOnPods(pods, providerByMetric, queries, signal);
   const { unassignedQueries, findingsByMissingMetric, fallbackByMetric } = podDiscovery;
@@ -176,8 +181,8 @@ const discoverMetricsOnPods = async (
     const discovery = await source.discover(batch, signal);
     const intervalMs = discovery.scrapeIntervalMs ?? SCRAPE_ROUND_INTERVAL_MS;
     findings.push(...discovery.podFindings);
-    // A metric with an error, such as a missing status label, is not assigned to these pods, because a later provider
-    // may have the label.
+    // A metric that has an error on these pods, such as a missing status label, is not assigned to them. The next
+    // provider, such as the router's pods or Prometheus, may have usable data.
     const isUsable = ({ isExposed, findings: metricFindings }: MetricDiscovery): boolean =>
       isExposed && !metricFindings.some(({ severity }) => severity === 'error');
     for (const metricDiscovery of discovery.metrics) {
@@ -229,8 +234,9 @@ const PROMETHEUS_POLL_INTERVAL_MS: Ms = 5_000;
 const TIMER_SLACK_MS: Ms = 250;
 
 /**
- * Caches Prometheus counter results while other sources are polled every second. Repeated points are not counted twice.
- * Expressions are not cached, because they have their own interval.
+ * Caches Prometheus's counter results, so that it is not queried every second as the pods are. Returning the same
+ * points again is harmless, because the analysis counts each point once. PromQL expressions are not cached, because
+ * they have their own polling interval.
  */
 export const throttleCounterQueries = (source: MetricsProvider, clock: Pick<Clock, 'now'>): MetricsProvider => {
   const cache = new Map<

@@ -1,8 +1,8 @@
 import type { Result } from '../util/units.ts';
 import { ok, problem } from '../util/units.ts';
 
-// This parser is hand-written because the npm packages for the format are unmaintained, lack OpenMetrics support, or
-// have no size limits (docs/decisions, scraping).
+// Parses the Prometheus and OpenMetrics text formats. The parser is hand-written because the npm packages for them are
+// unmaintained, lack OpenMetrics support, or have no size limits (docs/decisions, scraping).
 
 /**
  * A sample from a metrics endpoint. Labels are stored in a Map because their names are untrusted, and `__proto__` is a

@@ -82,7 +82,10 @@ const buildPodProxyPermission = (): Permission => ({
   why: "scrape pods through the API server; this allows any GET on any port of the namespace's pods",
 });
 
-/** Builds plan notices for providers that need a broader RBAC permission than they use. */
+/**
+ * Builds the notices for `command: plan` that scraping pods may need `get` on `pods/proxy`, an RBAC permission that
+ * allows more than the action uses.
+ */
 export const listMetricsProviderNotices = (
   { scrape, scrapeRouter }: SourcesSpec,
   namespace: string,

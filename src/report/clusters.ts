@@ -134,7 +134,7 @@ interface SharedCommentContent {
   readonly commit: string;
   readonly column: string;
   readonly rows: readonly ReleaseStatusRow[];
-  /** The advice that is shown if some rows are done and others failed. */
+  /** The advice that is shown if the release succeeded in some clusters or services and failed in others. */
   readonly mixed: string;
 }
 

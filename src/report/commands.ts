@@ -34,8 +34,8 @@ export const buildKubectlCommand = (target: Target, ...words: readonly string[])
     : null;
 
 /**
- * Describes the final cleanup: a generated canary is removed, and the user's own canary Deployment is restored. `jobs`
- * selects the singular or plural verb.
+ * Describes the final cleanup for a message. A canary Deployment that the rollout created is removed, and one that the
+ * user provided is restored. `jobs` selects the singular or plural verb.
  */
 export const describeCanaryCleanup = ({ pair }: Target, jobs: 'one' | 'several'): string => {
   const [verb, object] = pair === null ? ['remove', 'the canary'] : ['restore', 'the canary Deployment'];
@@ -49,8 +49,8 @@ export const describeWaysToSendCommand = ({ plan }: Rollout, command: CommandNam
 };
 
 /**
- * True if the rollout would accept this command from an anonymous sender. A finished rollout is checked as if the
- * command had reopened it.
+ * True if the rollout would accept this command without a sender's name, as when it is sent with kubectl. If the
+ * rollout's job has ended, the command is tested against the state that a new job would resume from.
  */
 export const wouldAcceptCommand = (rollout: Rollout, name: CommandName): boolean =>
   findCommandRejection(reopenSavedRollout(rollout, null, rollout.savedAt), {
@@ -97,7 +97,8 @@ export const renderPausedRolloutNextSteps = (rollout: Rollout): readonly string[
     ([command, purpose]) =>
       `- ${inlineTextToMarkdown(inlineText`${purpose}: ${describeWaysToSendCommand(rollout, command)}`)}`,
   );
-  // A kubectl command has no sender, so it is not offered if only named approvers may send it.
+  // A command that is sent with kubectl has no sender's name. The kubectl line is therefore omitted for a command that
+  // only named approvers may send.
   const commands = choices
     .map(([command]) => (wouldAcceptCommand(rollout, command) ? buildKubectlAnnotateCommand(target, command) : null))
     .filter((line) => line !== null);

@@ -72,8 +72,8 @@ const assumeRoleWithWebIdentity = async (
 };
 
 /**
- * The AWS login action does not export the role's name, so it is derived from the session's ARN. That ARN lacks the
- * role's path.
+ * Finds the ARN of the IAM role behind the job's AWS keys. aws-actions/configure-aws-credentials does not export the
+ * role, so it is derived from the session's ARN. The session's ARN lacks the role's path, so the result does too.
  */
 const fetchAssumedRoleArn = async (
   auth: RegionalAuth,
@@ -132,7 +132,8 @@ export const createAwsLogin = (spec: AwsAuth, deps: AuthDependencies): (() => Pr
     spec.region ?? readEnvVariable(deps, 'AWS_REGION') ?? readEnvVariable(deps, 'AWS_DEFAULT_REGION') ?? '';
   const auth = { ...spec, region };
   const startedAt = deps.clock.now();
-  // A discovered role is remembered, because the credentials that revealed it will expire.
+  // An IAM role that was discovered from the job's AWS keys is remembered for later logins. Those keys expire, after
+  // which the role could not be looked up again.
   let { role } = spec;
   return async () => {
     if (!/^[a-z0-9-]+$/.test(region)) return problem('the region cannot be inferred from the URL. Add `region=REGION`');

@@ -120,8 +120,8 @@ export const logInToAzure = async (auth: AzureAuth, deps: AuthDependencies): Pro
   if (!credential.ok) return credential;
   const result = await fetchAzureAccessToken(auth, deps, identity, credential.value);
   if (result.ok || audience === PUBLIC_CLOUD_AUDIENCE || credential.value.isDefaultAudience !== true) return result;
-  // The login is retried with the public cloud's audience. A federated credential may trust any audience, and
-  // azure/login requests the public one in every cloud.
+  // The failed login is retried with the OIDC audience of Azure's public cloud. The user's federated credential may
+  // trust that audience even in another cloud, because azure/login requests it in every cloud.
   const publicCredential = await getAzureClientCredential(auth, deps, identity, PUBLIC_CLOUD_AUDIENCE);
   if (!publicCredential.ok) return result;
   const retryResult = await fetchAzureAccessToken(auth, deps, identity, publicCredential.value);

@@ -4,7 +4,10 @@ import type { CloudCredentials, LoginResult } from './credentials.ts';
 
 /** How long to wait after a failed login before trying again. */
 const LOGIN_RETRY_DELAY_MS: Ms = 5_000;
-/** If a provider rejects credentials younger than this, it would reject new ones too. */
+/**
+ * Credentials younger than this are not replaced when a metrics provider rejects them, because it would reject new ones
+ * too.
+ */
 const MIN_AGE_FOR_REFRESH_MS: Ms = 60_000;
 /** Credentials are refreshed at half their lifetime, which leaves the other half to outlast a token service outage. */
 const REFRESH_AT_LIFETIME_FRACTION = 0.5;

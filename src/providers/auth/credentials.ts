@@ -83,7 +83,8 @@ export const fetchLoginResponseBody = async (
   { method, url, headers, body }: AuthRequest,
   advice: string,
 ): Promise<Result<string, string>> => {
-  // Several requests may be waiting for one login, so none of their abort signals may cancel it.
+  // The login request gets its own abort signal. Several queries may be waiting for the same login, so cancelling one
+  // of them must not cancel it.
   const signal = new AbortController().signal;
   const options = {
     headers,
@@ -163,8 +164,8 @@ export const readOidcTokenFile = (
 };
 
 /**
- * Most rejected OIDC logins have a different subject from the one that the cloud trusts. A job's `environment` changes
- * the subject.
+ * Builds the advice for a rejected OIDC login, which quotes the token's subject and audience. The usual cause is that
+ * the cloud trusts a different subject, for example because a job's `environment` changes it.
  */
 export const buildOidcTrustAdvice = (trustingParty: string, token: string): string => {
   const { sub, aud } = readJwtClaims(token);

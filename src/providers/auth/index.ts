@@ -19,11 +19,14 @@ export interface Authenticators {
 }
 
 /**
- * Fragments are redacted for only this many of the newest secrets. Older secrets are redacted only where they appear
- * whole.
+ * Partial quotes of a secret are redacted only for this many of the newest secrets, because searching for them is
+ * expensive. Older secrets are redacted only where they appear whole.
  */
 const MAX_FRAGMENT_REDACTED_SECRETS = 16;
-/** A shorter secret, such as an emulator's dummy key, could also be an ordinary word in the response data. */
+/**
+ * Secrets shorter than this are not replaced throughout a response. A short one, such as an emulator's dummy key, could
+ * also be an ordinary word in the data.
+ */
 const MIN_REDACTED_SECRET_LENGTH = 16;
 
 const createCloudLogin = (spec: AuthSpec, deps: AuthDependencies): (() => Promise<LoginResult>) => {
@@ -39,8 +42,8 @@ export const createAuthenticators = (baseDeps: AuthDependencies): Authenticators
     for (const secret of newSecrets) secrets.add(secret);
     baseDeps.mask(newSecrets);
   };
-  // Searching for fragments of secrets is expensive. A response may be megabytes long, and during a cloud outage a new
-  // OIDC token is added every few seconds.
+  // Redacts only exact occurrences of secrets. Searching for parts of every secret would be too expensive: a response
+  // may be megabytes long, and during a cloud outage a new OIDC token is added every few seconds.
   const redactWholeSecrets = (text: string): string => {
     let redactedText = text;
     for (const secret of secrets) {
@@ -87,7 +90,8 @@ const withTokenExpiryTracking = (
     const token = options.headers.find(([name]) => name.toLowerCase() === 'authorization')?.[1] ?? '';
     const jwtExpiry = readJwtExpiry(token);
     const expiresAt = jwtExpiry ?? (/^bearer ya29\./i.test(token) ? startedAt + HOUR_MS : 0);
-    // An already expired token is not reported, because the provider either rejects it or ignores it.
+    // A token that had already expired at the start needs no expiry warning. The provider either rejects it, which is
+    // reported anyway, or ignores it.
     if (expiresAt > startedAt)
       onExpiry({
         where: URL.parse(url)?.host ?? '',
@@ -161,8 +165,8 @@ const createAuthenticatedHttp = (
     const retryLogin = await waitForLogin(() => credentials.replaceRejected(login.value), call.options);
     return retryLogin.ok && retryLogin.value !== login.value ? send(call, retryLogin.value) : response;
   };
-  // An error or warning in a response may quote the request's credentials. It ends up in GitHub comments, which the
-  // runner does not mask.
+  // Redacts credentials from a provider's response. Its errors and warnings may quote them, and that text ends up in
+  // GitHub comments, which the runner does not mask.
   const redactResponse = (response: HttpResult): HttpResult => {
     if (response.kind === 'unreachable') return { ...response, message: redact.fragments(response.message) };
     const body = response.status < 300 ? redact.wholeSecrets(response.body) : redact.fragments(response.body);

@@ -23,8 +23,9 @@ const hasSameLoadRequests = ({ requests }: PlannedLoad, jobSpec: LoadSpec): bool
   );
 
 /**
- * The saved plan alone is trusted only with GET or HEAD requests to the app's own pods, as for `checks`. Anything more
- * must be confirmed by this job's inputs.
+ * Names the `load` inputs that this job must set before it sends a saved plan's load requests, or returns null. The
+ * saved plan is untrusted, so on its own it may only cause GET or HEAD requests to the app's own pods, as for `checks`.
+ * Any other method, a URL or headers must be confirmed by this job's inputs.
  */
 const describeMissingLoadInputs = (load: PlannedLoad, jobSpec: LoadSpec | null): string | null => {
   const needsNoInputs =
@@ -77,10 +78,11 @@ const sendLoadRequestToUrl = async (
   if (response.kind === 'answer')
     return { kind: 'response', status: response.status, bytes: Buffer.byteLength(response.body) };
   if (response.cause === 'timeout') return { kind: 'timeout' };
-  // Once a router has started to forward a response, it can report a pod's failure only by cutting the connection.
+  // A cut connection counts as a failed request. Once a router has started to forward a response, that is its only way
+  // to report that the pod failed.
   if (response.cause === 'cut-off') return { kind: 'connection-error' };
-  // A router reports an unreachable pod with an HTTP status, so any other failure happened before the request reached
-  // the router.
+  // Any other network error counts as an unsent request, not as the app's failure. A router reports an unreachable pod
+  // with an HTTP status, so this request never reached the router.
   return { kind: 'unsent', why: response.message };
 };
 
@@ -103,7 +105,10 @@ const sendLoadRequestToPod = async (
   return { kind: 'unsent', why: response.message, ...retryAfter };
 };
 
-/** `jobSpec` holds this job's `load` inputs, or is null if the job has none. */
+/**
+ * Creates the sender of generated `load` requests. `jobSpec` holds this job's `load` inputs, or is null if the job has
+ * none.
+ */
 export const createLoadSender = (
   jobSpec: LoadSpec | null,
   { cluster, http }: { readonly cluster: Pick<Cluster, 'podRequest'>; readonly http: AnyMethodHttp },

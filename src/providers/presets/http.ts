@@ -4,8 +4,9 @@ import { GRPC_ERROR_PATTERNS, HTTP_ERROR_PATTERN } from '../../promql/statuses.t
 const POD_MATCHERS = 'namespace="{{namespace}}", pod=~"{{pods}}"';
 
 /**
- * The HTTP status label has no standard name. Only series that have the label are selected, so that a variant with the
- * wrong name finds no data instead of no failures.
+ * Builds the preset queries for an app's HTTP counter, with one guess at the name of its status label, which is not
+ * standardised. `requests` selects only series that have that label. A wrong guess therefore finds no data, instead of
+ * finding requests that never seem to fail.
  */
 const buildHttpPresetVariant = (counter: string, histogram: string, statusLabel = 'status'): PresetVariant => ({
   calls: 'http',

@@ -2,8 +2,8 @@ import type { Preset, PresetVariant } from '../../ports/preset.ts';
 import { GRPC_ERROR_PATTERNS, HTTP_ERROR_PATTERN } from '../../promql/statuses.ts';
 
 /**
- * Selecting by Service includes requests that reached no pod, which have no workload label (istio.io, standard
- * metrics).
+ * Selects Istio's metrics by destination Service. Unlike selecting by workload, this includes requests that reached no
+ * pod, which have no workload label (istio.io, standard metrics).
  */
 const SERVICE_MATCHERS = 'destination_service_namespace="{{namespace}}", destination_service_name="{{service}}"';
 const WORKLOAD_MATCHERS = 'destination_workload_namespace="{{namespace}}", destination_workload="{{deployment}}"';

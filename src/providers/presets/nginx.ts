@@ -2,10 +2,12 @@ import type { Preset, PresetSelectors, PresetVariant } from '../../ports/preset.
 import { HTTP_ERROR_PATTERN } from '../../promql/statuses.ts';
 
 /**
- * Excludes redirects to HTTPS and CORS preflights. ingress-nginx sends these before it chooses a version, and counts
- * them as stable's (rootfs/etc/nginx/template/nginx.tmpl, lua/lua_ingress.lua, v1.15.1). The `method` label exists
- * since 1.1.2 and the `canary` label since 1.0.2 (internal/ingress/metric/collectors/socket.go), so a series without
- * `method` may also lack `canary`.
+ * Excludes redirects to HTTPS and CORS preflights. ingress-nginx responds to these before it chooses a version, and
+ * counts them as stable's (rootfs/etc/nginx/template/nginx.tmpl, lua/lua_ingress.lua, v1.15.1).
+ *
+ * Series without a `method` label are excluded too, because they come from a controller that may be too old to label
+ * the canary's requests. `method` exists since 1.1.2, and `canary` since 1.0.2
+ * (internal/ingress/metric/collectors/socket.go).
  */
 const ROUTED_REQUEST_MATCHERS = 'method!="", method!="OPTIONS", status!~"3.."';
 
@@ -50,8 +52,8 @@ export const nginxPreset: Preset = {
     buildNginxVariant('exported_namespace', 'exported_service'),
     buildNginxVariant('exported_namespace', 'service'),
   ],
-  // This selector matches any Service. The names of the Service labels vary, and the controller version that it detects
-  // is the same for all Services.
+  // This selector detects an ingress-nginx that is too old to rely on. It is not limited to the rollout's Service,
+  // because the names of the Service labels vary, and the controller's version is the same for all Services.
   blended: {
     requests: 'nginx_ingress_controller_requests{method=""}',
     why: 'these series have no `method` label, which indicates ingress-nginx before 1.1.2. It may count both versions as stable',

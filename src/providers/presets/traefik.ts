@@ -6,9 +6,9 @@ import { HTTP_ERROR_PATTERN } from '../../promql/statuses.ts';
 import { asArray, asRecord, asString, type UnknownRecord } from '../../util/shape.ts';
 
 /**
- * The Traefik preset excludes gRPC. Traefik reads a call's `code` before the trailers, where servers seldom put it
- * (pkg/middlewares/metrics). Measured on 3.7.10, it reports 2 (unknown) for every call, good or bad, of a server that
- * does not announce its trailers.
+ * The Traefik preset excludes gRPC calls, because Traefik's `code` label is unreliable for them. Most servers send the
+ * gRPC status in the trailers, but Traefik reads it before they arrive (pkg/middlewares/metrics). Measured on 3.7.10,
+ * it reports 2 (unknown) for every call, good or bad, to a server that does not announce its trailers.
  */
 const buildTraefikVariant = (servicePattern: string): PresetVariant => {
   const labels = `service=~"${servicePattern}", protocol!~"grpc.*"`;
@@ -52,8 +52,10 @@ const listSingleBackendServiceNames = ({ kind, metadata, spec }: KubeObject, tar
 const CRD_SERVICE_NAME_PATTERN = '{{namespace}}-{{service}}-([0-9]+|https?)@kubernetescrd';
 
 /**
- * Stable has the hashed name before the canary is added and the Service-based name afterwards, while the canary has
- * only the latter. In `ku[{{arm}}]ernetescrd`, the character class matches `b` for `stable` but not for `canary`.
+ * Builds the query variant for IngressRoutes. Traefik's metrics show stable under a hashed name until the canary is
+ * added to the route, and under its Service's name afterwards. The hashed name must match for stable only, so the regex
+ * spells its suffix as `ku[{{arm}}]ernetescrd`. `{{arm}}` becomes `stable` or `canary`, and only `stable` contains the
+ * missing `b`.
  */
 const buildIngressRouteVariants: NonNullable<Preset['listRouteVariants']> = (routes, target) => {
   const names = [...new Set(routes.flatMap((route) => listSingleBackendServiceNames(route, target)))];

@@ -171,8 +171,8 @@ const explainBucketBoundSpelling = async (
 };
 
 /**
- * Matches a label matcher on "stable", the value of `{{arm}}`. It gets no `or vector(0)` advice, because zero-filling a
- * selector that never matches would pass every version.
+ * Matches a label matcher for the value "stable", which is what `{{arm}}` expands to. If such a selector is empty, `or
+ * vector(0)` is not suggested. The selector may never match, and a constant 0 would let every version pass.
  */
 const STABLE_VALUE_MATCHER = /=~?\s*"stable"/;
 
@@ -184,13 +184,19 @@ const buildLabelValueAdvice = (query: BoundQuery, selector: string): string => {
     : 'Check the label values, and that stable gets traffic.';
 };
 
-/** Diagnosing a selector costs one Prometheus query for each of its matchers. */
+/**
+ * An empty selector with more label matchers than this is not diagnosed, because each matcher costs one Prometheus
+ * query.
+ */
 const MAX_DIAGNOSED_MATCHERS = 8;
 const MAX_LABEL_VALUES = 100;
 
 interface WrongMatcher {
   readonly text: string;
-  /** The matcher that was obviously intended. Null if there is none, since the value may still appear. */
+  /**
+   * The corrected label matcher, if the mistake is obvious. Otherwise null, because the value in the user's matcher may
+   * be right and just not have appeared yet.
+   */
   readonly correction: string | null;
 }
 

@@ -45,7 +45,8 @@ const findLabelMissingFromCanary = (
     requestSelector.value.metric !== failureSelector.value.metric
   )
     return null;
-  // Matchers that `requests` also uses are skipped. Their labels must exist, or there would be no series at all.
+  // Only label matchers that `failures` has and `requests` lacks are checked. If the canary lost a label that both use,
+  // it would have no request series at all.
   const failureMatchers = failureSelector.value.matchers.filter(
     ({ text, matches }) =>
       !matches('') && !requestSelector.value.matchers.some((requestMatcher) => requestMatcher.text === text),

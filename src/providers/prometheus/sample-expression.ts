@@ -14,8 +14,9 @@ import { deduplicateReplicaSeries, toCounterSeries } from './series.ts';
 export type MeasuredQuery = BoundQuery & { readonly kind: 'measured' };
 
 /**
- * The PromQL query is repeated with its ranges shortened only if there are earlier points to exclude, because a shorter
- * range also changes a rate.
+ * Samples a PromQL query, and if needed a second version whose ranges are shortened to exclude data from before the
+ * analysed period. The second version runs only if such earlier points exist, because shortening a range also changes
+ * the rate that Prometheus computes.
  */
 export const sampleFullAndShortenedRange = async (
   runQuery: RunQuery,
@@ -49,8 +50,8 @@ const sampleExpressionWithZeroFill = async (
     evaluateExpressionOnce(runQuery, { ...query, query: zeroFilled.query }, to, signal),
     ...zeroFilled.selectors.map((selector) => runQuery(selector, to, signal)),
   ]);
-  // A new failure series has no rate yet, but still means that requests failed. Zero is assumed only if no such series
-  // exists.
+  // Zero failures are assumed only if no failure series exists at all. A series with a single sample has no rate yet,
+  // but still means that requests failed.
   const hasNoFailureSeries = failures.every((response) => response.ok && response.value.series.length === 0);
   if (filledSample.kind === 'no-data' && filledSample.why === 'several') return filledSample;
   if (filledSample.kind !== 'value' || !hasNoFailureSeries) return sample;
@@ -88,9 +89,11 @@ const parseSuccessRatioQuery = (
 };
 
 /**
- * Returns 0 for a success ratio whose numerator has no series. A version that fails every request has no success
- * series, and would otherwise keep its traffic until `no-data-timeout`. The query counts as a ratio if matching every
- * status code gives 1 or 100. Returns null if this does not apply.
+ * Returns a sample of 0 for a success-ratio query whose numerator has no series. A version that fails every request has
+ * no success series, so without this it would keep its traffic until `no-data-timeout`.
+ *
+ * The query is confirmed as a ratio by running it with a numerator that matches every status code, which must give 1 or
+ * 100. Returns null for any other query.
  */
 export const sampleZeroSuccessRatio = async (
   runQuery: RunQuery,
@@ -146,8 +149,8 @@ const EVENT_COUNTER_NAME =
   /_(?:bucket|count)$|(?<!_(?:seconds|bytes|joules|volts|amperes|meters|grams|celsius|ratio))_total$/;
 
 /**
- * Fetches the raw points of the event counters that an expression reads, without evaluating it. With `points`, every
- * metric in the expression is fetched.
+ * Fetches the raw points of the event counters that a PromQL expression reads, without evaluating the expression. If
+ * the query's `points` flag is set, every metric in the expression is fetched, not only the counters.
  */
 export const sampleExpressionCounters = async (
   runQuery: RunQuery,
@@ -159,12 +162,13 @@ export const sampleExpressionCounters = async (
   const counters = listQuerySelectors(query).filter(shouldRead);
   const range = `${Math.max(1_000, Math.round(to - from))}ms`;
   const responses = await Promise.all(counters.map(({ text }) => runQuery(buildRangeQuery(text, range), to, signal)));
-  // A failed query could hide requests, so the whole sample counts as no data.
+  // If any Prometheus query fails, the whole sample counts as no data, because the remaining counters could understate
+  // the requests.
   if (responses.length === 0 || !responses.every((response) => response.ok))
     return createNoDataSample({ metric, arm }, 'empty');
   const requests = responses.flatMap(({ value }) => toCounterSeries(value.series, replicaLabels));
-  // A query for errors has no series for a version that never failed, so the version's other selectors are tried
-  // instead.
+  // A query that selects only errors has no series for a version that never failed. Broader selectors for the same
+  // version (`targets`) are then tried instead.
   const fallbackTargets =
     requests.length > 0 ? [] : targets.filter((target) => listQuerySelectors(target).some(shouldRead));
   const fallbackSeries =

@@ -14,8 +14,8 @@ import { parseBucketUpperBound, toCounterSeries, toHistogramBucketSeries } from 
 export const COUNTER_LOOKBACK_MS = 5 * 60_000;
 
 /**
- * Histograms get a shorter lookback, because they have about a dozen series for each counter series. `from` is already
- * four scrapes in the past.
+ * How far before `from` histograms are read. This is shorter than for counters, because a histogram has about a dozen
+ * series for each counter series. It is enough, because `from` is already four scrapes in the past.
  */
 const HISTOGRAM_LOOKBACK_MS = 60_000;
 

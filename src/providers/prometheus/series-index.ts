@@ -5,7 +5,10 @@ import type { RunQuery } from './response.ts';
 
 /** The total time allowed for all queries that diagnose a selector. */
 const DIAGNOSIS_TIMEOUT_MS: Ms = 8_000;
-/** How far back to search for series. A day is long enough for even a reliable service to have failed. */
+/**
+ * How far back to search for the series of an empty selector. Failure series may exist only after an error, and within
+ * a day even a reliable service has had one.
+ */
 const HISTORY_RANGE = '1d';
 const MAX_LABEL_VALUES = 100;
 const MAX_EXAMPLE_SERIES = 3;
@@ -26,7 +29,8 @@ export const createPrometheusSeriesIndex = (runQuery: RunQuery, signal: AbortSig
     has: async (metric, matchers) => {
       const selector = buildMetricSelector(metric, matchers);
       const currentSeries = await fetchSeries(`count(${selector})`);
-      // If the query fails, the series are assumed to exist, so that the selector is not blamed.
+      // If the lookup fails, the series are assumed to exist, so that the user's selector is not reported as wrong
+      // without evidence.
       if (currentSeries === null || currentSeries.length > 0) return 'now';
       const pastSeries = await fetchSeries(`count(last_over_time(${selector}[${HISTORY_RANGE}]))`);
       if (pastSeries === null) return 'unknown';
@@ -48,6 +52,9 @@ export const createPrometheusSeriesIndex = (runQuery: RunQuery, signal: AbortSig
 const buildMetricSelector = (metric: string, matchers: readonly { readonly text: string }[]): string =>
   `{${[`__name__=${JSON.stringify(metric)}`, ...matchers.map(({ text }) => text)].join(', ')}}`;
 
-/** A quoted label name may contain any character, on providers that support quoting. */
+/**
+ * Quotes a label name that has special characters. Only some metrics providers support quoted names, so ordinary names
+ * stay unquoted.
+ */
 const quoteLabelNameIfNeeded = (label: string): string =>
   /^[a-zA-Z_]\w*$/.test(label) ? label : JSON.stringify(label);

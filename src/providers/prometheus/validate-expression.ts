@@ -110,8 +110,8 @@ const explainMissingQueryValue = async (
 };
 
 /**
- * A stable with no successful requests looks the same as a mistyped status code. In either case no canary could pass,
- * so the finding mentions both.
+ * Extends the no-data finding for a success ratio that has no success series. Either stable fails every request, or the
+ * selector has a wrong status code. The data looks the same in both cases, so the message names both.
  */
 const addNoSuccessesExplanation = async (
   runQuery: RunQuery,
@@ -160,7 +160,10 @@ const listDifferingLabels = (series: readonly LabelledSeries[]): readonly string
   return names.filter((name) => new Set(series.map(({ labels }) => labels[name])).size > 1).slice(0, 10);
 };
 
-/** Stable violating the threshold is not a reason to reject the release, because the new version may be the fix. */
+/**
+ * Reports that stable already violates a query's threshold. This does not reject the release, because the new version
+ * may be the fix.
+ */
 const checkStableWithinThreshold = (query: MeasuredQuery, value: number): readonly Finding[] => {
   const { min = null, max = null } = query.limits ?? {};
   const maxViolation = max !== null && value > max ? `above \`max: ${max}\`` : null;
@@ -177,8 +180,8 @@ const checkStableWithinThreshold = (query: MeasuredQuery, value: number): readon
 };
 
 /**
- * If stable's value is 0, `max-increase` has no baseline, and a failing canary would keep its traffic until
- * `no-data-timeout`.
+ * Reports a `max-increase` without `max` if stable's value is 0. A relative increase over 0 cannot be computed, so a
+ * failing canary would keep its traffic until `no-data-timeout`.
  */
 const checkMaxIncreaseHasBaseline = (query: MeasuredQuery, value: number): readonly Finding[] => {
   const { max = null, maxIncrease = null } = query.limits ?? {};
@@ -194,7 +197,7 @@ const checkMaxIncreaseHasBaseline = (query: MeasuredQuery, value: number): reado
 };
 
 /**
- * `scalar()` of several series is NaN regardless of traffic:
+ * Reports a `scalar()` call whose argument returns several series. Its result is then NaN regardless of traffic:
  * https://prometheus.io/docs/prometheus/latest/querying/functions/#scalar
  */
 const findScalarWithSeveralSeries = async (
@@ -303,9 +306,10 @@ const checkHiddenEmptySelectors = async (
 const MULTIPLIED_BY_ZERO = /^[(\s]*0\s*\*|\*\s*0[)\s]*$/;
 
 /**
- * Reports failure selectors that have no default and cannot be zero-filled. Stable has such series only because it has
- * failed. A canary that never fails would return no value, and be rolled back for it. Series with the value 0 are
- * exempt, because the canary also exports them from the start.
+ * Reports a query that returns a value only for a version that has failed. Its failure selector has no fallback such as
+ * `or vector(0)`, and none can be added automatically. A canary that never fails would return no value, and be rolled
+ * back for missing data. A selector is exempt if stable has a series with the value 0, because the canary then also
+ * exports it from the start.
  */
 const checkFailureOnlySelectors = (
   query: MeasuredQuery,

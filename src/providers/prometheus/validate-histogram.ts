@@ -128,7 +128,8 @@ const explainEmptyHistogram = async (
   const toNameSelector = (name: string): string => `{__name__=${JSON.stringify(name)}}`;
   if (metric?.endsWith(BUCKET_SUFFIX) === true) {
     const base = metric.slice(0, -BUCKET_SUFFIX.length);
-    // `histogram_count` returns nothing for float series, and fails on providers without native histograms.
+    // A result from `histogram_count` proves that the metric is a native histogram. The function returns nothing for
+    // ordinary float series, and fails on providers without native histograms.
     if (!(await hasSeries(toNameSelector(metric))) && (await hasSeries(`histogram_count(${toNameSelector(base)})`))) {
       return {
         text: `${text} matches no series. ${base} is a native histogram, which has no \`${BUCKET_SUFFIX}\` series.`,

@@ -26,7 +26,10 @@ import { checkLatencyQuery } from './validate-histogram.ts';
 
 // Runs the pre-flight checks of Prometheus queries against stable.
 
-/** Each Prometheus poll reads all raw points, so polling faster would add load but little information. */
+/**
+ * The time between Prometheus polls. Each poll reads all raw points in its time range, so polling faster would add
+ * load but little information.
+ */
 const POLL_INTERVAL_MS = 5_000;
 
 /** Runs every query once at the provider's current time. An unreachable provider is reported only once. */
@@ -43,7 +46,8 @@ export const checkPrometheusQueries = async (
   return {
     findings: deduplicateFindings([...results.flatMap(({ findings }) => findings), ...bucketFindings]),
     notices: results.flatMap(({ notices = [] }) => notices),
-    // The slowest scrape interval counts, because every query's window must cover at least four scrapes.
+    // If the queries have different scrape intervals, the longest is reported, because every query's window must cover
+    // at least four scrapes.
     scrapeIntervalMs: intervals.length === 0 ? null : Math.max(...intervals),
     paceMs: POLL_INTERVAL_MS,
   };

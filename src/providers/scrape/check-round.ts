@@ -91,7 +91,10 @@ const checkAllPodsResponded = (
   return [createFinding('scrape-partial', source.name, message, 'Their requests are not included in the analysis.')];
 };
 
-/** Large responses are reported only once, in pre-flight, although they may still grow during the rollout. */
+/**
+ * Reports metrics responses that are too large to scrape every pod each second within the bandwidth limit. This is
+ * checked only in pre-flight, although responses may still grow during the rollout.
+ */
 const checkResponsesFitByteBudget = (
   source: ScrapeSourceInfo,
   { readings, podCount }: CompletedRound,

@@ -45,9 +45,9 @@ export interface PodReaderOptions {
 }
 
 /**
- * Scrapes a pod at its own IP if that works, and otherwise through the API server. The first pod that responds decides
- * the mode. Networks can overlap, so the host at that IP may not be the pod. If both modes respond, their metrics must
- * therefore match.
+ * Scrapes pods by IP if that works, and otherwise through the API server's proxy. The first pod that responds
+ * determines which way is used. The runner's network may overlap the pod network, so a pod's IP may reach a different
+ * host. If both ways get a response, the IP is therefore used only if the two sets of metrics match.
  */
 export const createPodReader = ({ http, cluster }: PodReaderOptions): PodReader => {
   if (http === null)

@@ -162,7 +162,8 @@ const scrapeLongestWaitingPods = async (
     budget.settle(previousState.bytes, result.bytes);
     if (result.bytes > 0) stateByPod.set(endpoint.id, { ...previousState, sequence, bytes: result.bytes });
     if (result.kind === 'problem') return problem({ pod: endpoint.pod, problem: result.problem });
-    // Two scrapes of a pod must never have the same timestamp, even if the clock stalls or goes backwards.
+    // Each scrape of a pod gets a later timestamp than the previous one, even if the clock stalls or goes backwards, so
+    // that its counter's points stay in order.
     const at = Math.max(clock.now(), previousState.readAt + 1);
     stateByPod.set(endpoint.id, { sequence, readAt: at, bytes: result.bytes });
     return ok({ endpoint, at, bytes: result.bytes, series: result.series });

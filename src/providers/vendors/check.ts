@@ -47,7 +47,10 @@ export const checkVendorQueries = async (
 
 type Warning = readonly [rule: RuleId, message: string, advice: string];
 
-/** Real traffic does not rise in this many consecutive buckets by chance, so such counts are probably cumulative. */
+/**
+ * If a request count rises in every time bucket, over at least this many buckets, the query probably returns a
+ * cumulative counter. Real traffic does not rise that steadily by chance.
+ */
 const MIN_RISING_BUCKETS = 10;
 /** If the median bucket has this many requests, an empty latest bucket indicates delayed data rather than chance. */
 const MIN_BUSY_BUCKET_REQUESTS = 20;

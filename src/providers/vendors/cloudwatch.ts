@@ -6,8 +6,9 @@ import { getAwsEndpointDomains } from '../../util/aws-partitions.ts';
 import { type Ms, ok, problem } from '../../util/units.ts';
 import { createPartialResponseError, formatQueryId, keepNameUnescaped, toJsonRequestBody } from './adapter-helpers.ts';
 
-// Computes failures as requests minus responses. A request may be counted in one bucket and its response in the next,
-// so the raw difference also includes requests in flight. That number jumps whenever a version's weight rises.
+// Computes failures from CloudWatch metrics as requests minus responses. A request may be counted in one time bucket
+// and its response in the next, so the raw difference also includes requests in flight. Those must not count as
+// failures, especially because their number jumps whenever a version's weight rises.
 
 /** The request and response counts of one version in one time bucket. */
 interface TrafficBucket {
@@ -34,9 +35,10 @@ const estimateMaxRequestsInFlight = (buckets: readonly TrafficBucket[], bucketMs
 };
 
 /**
- * Counts the requests that got no response in each of these consecutive buckets. A missing response is a failure once
- * the backlog exceeds the possible number of requests in flight, and the next bucket has not made up for it. The
- * allowance applies to the backlog rather than to each bucket, so a small steady loss is counted too.
+ * Counts the requests that got no response in each of these consecutive time buckets. Missing responses add up to a
+ * backlog. The part of the backlog that neither requests in flight nor late responses in the next bucket can explain
+ * counts as failures. Requests in flight are allowed for once, not again in each bucket, so a small steady loss is
+ * counted too.
  */
 export const countUnansweredRequests = (
   buckets: readonly TrafficBucket[],
@@ -92,8 +94,9 @@ const ALB_UNANSWERED_EXPRESSION = [
 /** The latency assumed when estimating requests in flight, if no CloudWatch metric provides it. */
 const ASSUMED_LATENCY_MS: Ms = 1_000;
 /**
- * A requests-minus-responses query starts this many buckets early, so that stable's usual loss is counted before the
- * canary's is.
+ * A requests-minus-responses query starts this many time buckets early. A small steady loss of responses counts as
+ * failures only once it has added up to more than the requests in flight. The head start ensures that stable's usual
+ * loss is counted before the canary's is.
  */
 const LEAD_BUCKETS = 60;
 
@@ -110,8 +113,8 @@ interface MetricTerm {
 }
 
 /**
- * Each metric is requested separately, and added or subtracted locally, because a CloudWatch metric that was never
- * above 0 does not exist.
+ * Each CloudWatch metric of a sum or difference is requested separately, and the arithmetic is done locally. A metric
+ * that was never above 0 does not exist in CloudWatch, and is treated here as 0.
  */
 const buildMetricDataQueries = (query: ProviderQuery, index: number, bucketMs: Ms): readonly MetricTerm[] => {
   const [label, Period] = [formatQueryId(index), bucketMs / 1000];

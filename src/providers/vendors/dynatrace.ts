@@ -48,7 +48,10 @@ const computeResolutionSeconds = ({ resolution, result }: DynatraceResponse): nu
   return gaps.reduce((longest, gap) => Math.max(longest, gap), statedSeconds);
 };
 
-/** A Dynatrace warning may explain why a result is empty. Such a result must not be read as "no failures". */
+/**
+ * Returns an error for a Dynatrace warning that indicates an invalid query or missing data. An empty result with such a
+ * warning must not be read as "no failures".
+ */
 const findBlockingWarning = ({ warnings, result }: DynatraceResponse): Result<never, ProviderQueryError> | null => {
   const resultWarnings = result.flatMap((metricResult) => metricResult.warnings);
   const allWarnings = [...warnings, ...resultWarnings];
@@ -66,7 +69,10 @@ const findBlockingWarning = ({ warnings, result }: DynatraceResponse): Result<ne
 
 const buildErrorBodySchema = () => z.object({ error: z.object({ message: z.string() }) });
 
-/** A wrong URL also returns HTTP 404, but its message does not mention a metric key. */
+/**
+ * Recognises Dynatrace's HTTP 404 for an unknown metric. A wrong URL also returns 404, but its message does not mention
+ * a metric key.
+ */
 const parseMetricNotFoundError = (body: string): ProviderQueryError | null => {
   try {
     const message = buildErrorBodySchema().parse(JSON.parse(body)).error.message;

@@ -55,8 +55,9 @@ const buildBucketSubAggregation = ({ text, use }: ProviderQuery, pod: string | u
 };
 
 /**
- * On an Elasticsearch text field, `checkout` also matches `checkout-canary`. Aggregating a text field fails with advice
- * to use a keyword field, so every field that distinguishes the versions is aggregated as a check.
+ * Adds an aggregation on each field that distinguishes canary from stable, only to check that it is a keyword field. On
+ * a text field, `checkout` would also match `checkout-canary` and mix up the versions. Elasticsearch refuses to
+ * aggregate a text field, and its error advises using a keyword field.
  */
 const buildKeywordCheckAggregations = (queryTemplate: string): object =>
   Object.fromEntries(
@@ -108,7 +109,8 @@ export const elasticsearchVendor: CountProvider = {
     pod: definePodNameSetting('kubernetes.pod.name'),
   },
   inCluster: true,
-  // A proxied search is sent as a GET, and more queries would not fit into the 4 KB request line.
+  // A search through the API server's proxy is sent as a GET. More than four queries would not fit into Elasticsearch's
+  // 4 KB limit for the request line.
   perRequest: 4,
   findQueryError: ({ text, use }) => {
     if (/^\{\s*"/.test(text))
@@ -144,15 +146,15 @@ export const elasticsearchVendor: CountProvider = {
     } = buildResponseSchema().parse(JSON.parse(body));
     if (shards.total === 0) return createInvalidQueryError('no index matches `index` in `store-settings`');
     if (shards.failed > 0) return createPartialResponseError(`${shards.failed} of ${shards.total} shards failed`);
-    // OpenSearch 2.19.1 counts an unassigned shard as neither successful nor failed. Skipped shards count as
-    // successful.
+    // Unavailable shards are detected from the `successful` count, because OpenSearch 2.19.1 counts an unassigned shard
+    // as neither successful nor failed. Skipped shards count as successful.
     if (shards.successful < shards.total)
       return createPartialResponseError(
         `${shards.total - shards.successful} of ${shards.total} shards are unavailable`,
       );
     if (isTimedOut) return createPartialResponseError('the search timed out');
-    // A cluster that is not successful was skipped, is partial, has failed or is still running (`ClusterStatistics` in
-    // elastic/elasticsearch-specification).
+    // In a cross-cluster search, the result is incomplete unless every cluster is successful. The others were skipped,
+    // are partial, have failed or are still running (`ClusterStatistics` in elastic/elasticsearch-specification).
     if (clusters !== undefined && clusters.successful < clusters.total)
       return createPartialResponseError(
         `only ${clusters.successful} of ${clusters.total} clusters returned complete results`,

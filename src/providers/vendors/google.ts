@@ -24,8 +24,8 @@ const buildResponseSchema = () => {
     // `unreachable` lists the regions that could not be queried (discovery document of monitoring v3, revision
     // 20260129).
     unreachable: z.array(z.string()).default([]),
-    // Every other field is optional, so an error body must be rejected explicitly. It would otherwise parse as a result
-    // without failures.
+    // A response with an `error` field is rejected explicitly. All other fields are optional, so it would otherwise
+    // parse as an empty result, which looks like no failed requests.
     error: z.never().optional(),
   });
 };

@@ -82,8 +82,9 @@ export const newRelicVendor: CountProvider = {
       ? null
       : `remove \`${reservedClause}\`. The time range, buckets and grouping by pod are added automatically`;
   },
-  // New Relic counts this error metric for APM applications, but sums it for OpenTelemetry services
-  // (newrelic/entity-definitions at e4353fd: golden_metrics.yml of apm-application and of ext-service).
+  // New Relic's own queries read `apm.service.error.count` with `count` for APM applications, but with `sum` for
+  // OpenTelemetry services (newrelic/entity-definitions at e4353fd: golden_metrics.yml of apm-application and of
+  // ext-service).
   findQueryWarning: ({ text }) =>
     /\bcount\(\s*`?apm\.service\.error\.count\b/i.test(text) && /(?<![\w.])service\.name\b/.test(text)
       ? 'for an OpenTelemetry service, New Relic reads errors with `sum(apm.service.error.count)`. `count` may give a different number'

@@ -64,8 +64,8 @@ const bindVendorSubQueries = async (
   const parts: SubQuery[] = [];
   for (const [role, written] of texts) {
     const usage = { use: role === 'values' ? 'value' : 'count', isFailures: role === 'failures' } as const;
-    // The query is validated again because it may come from the saved state. More people can write that state than have
-    // the provider's credentials.
+    // The query is validated again because it may come from the state ConfigMap. Someone who can edit that ConfigMap
+    // must not be able to run an unsafe query with the metrics provider's credentials.
     const validationError = vendor.findQueryError?.({ text: written, ...usage }) ?? null;
     if (validationError !== null) return createInvalidQueryProblem(validationError);
     for (const group of usesTargetGroup(written) ? targetGroups.value : ['']) {
@@ -81,7 +81,8 @@ const bindVendorSubQueries = async (
 type SubQueryResults = ReadonlyMap<SubQuery, Result<readonly VendorPoint[], ProviderProblem>>;
 
 /**
- * A query fails as a whole if any of its parts fails, because requests without their failures would look like a pass.
+ * A metric's query fails as a whole if any part of it fails. A request count without its failure count would make the
+ * version look healthy.
  */
 const collectPointsByRole = (parts: readonly SubQuery[], results: SubQueryResults): VendorPollResult['points'] => {
   const pointsByRole: Record<QueryRole, readonly VendorPoint[]> = { requests: [], failures: [], values: [] };

@@ -17,7 +17,10 @@ import { extractResponseErrorText } from '../prometheus/error-text.ts';
 import { createProviderSecretRedactor, getProviderBaseUrl } from '../prometheus/query.ts';
 import type { QueryProblem } from '../prometheus/response.ts';
 
-/** The request timeout is shorter than the poll timeout, so that the error names the provider. */
+/**
+ * The timeout for one request to a vendor. It expires before the timeout of the whole poll, so that the user sees an
+ * error that names the vendor.
+ */
 const TIMEOUT_MS: Ms = 9_500;
 
 export interface VendorRequestOptions {
@@ -95,7 +98,10 @@ export const fetchVendorRows = async (
   return toVendorProblem(vendor, parsed.problem.kind, formatErrorSuffix(parsed.problem.message));
 };
 
-/** A row without a known query or a valid time could hold the failures, so the whole response is then discarded. */
+/**
+ * Parses a vendor's response, or returns null if it is malformed. One row without a known query or a valid time
+ * discards the whole response, because that row could hold the failed requests.
+ */
 const tryParseVendorResponse = (
   vendor: CountProvider,
   body: string,

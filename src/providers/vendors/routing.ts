@@ -59,7 +59,8 @@ export const routeQueriesToVendor = (
       const [fallbackQueries, vendorQueries] = splitQueries(queries);
       if (vendorQueries.length === 0) return fallbackProvider.check(fallbackQueries, signal);
       if (fallbackQueries.length === 0) return vendorProvider.check(vendorQueries, signal);
-      // The plan's timings come from the non-vendor provider, because a vendor metric carries its own timings.
+      // The scrape and poll intervals in the result come from the other provider, such as Prometheus. The vendor's are
+      // not needed here, because each vendor metric stores its own timings.
       const [fallbackCheck, vendorCheck] = await Promise.all([
         fallbackProvider.check(fallbackQueries, signal),
         vendorProvider.check(vendorQueries, signal),

@@ -10,8 +10,8 @@ import type { CumulativeTotals } from './totals.ts';
 import { accumulateBucketCounts, toCumulativeSeries } from './totals.ts';
 
 /**
- * `retryAfterMs` is dropped, because the vendor's sampler backs off by itself and other providers should not wait with
- * it.
+ * Builds an error sample without the vendor's `retryAfterMs`. The vendor's sampler backs off by itself, and passing the
+ * delay on would also pause the polls of other metrics providers.
  */
 export const toErrorSampleWithoutRetry = (
   query: BoundQuery,
@@ -34,8 +34,9 @@ const sampleLatestBucketValue = (query: BoundQuery, values: readonly VendorPoint
 };
 
 /**
- * Cuts off both requests and failures before the first provisional failure count. A running total cannot be lowered
- * later, and requests without their failures would look like a pass.
+ * Drops the time buckets from the first one whose failure count may still fall, because responses may just be late.
+ * Counts go into a running total, which cannot be lowered later. Those buckets' requests are dropped too, because
+ * requests without their failures would make the version look healthy.
  */
 const dropProvisionalBuckets = (pointsByRole: PointsByRole, bucketMs: Ms): PointsByRole => {
   const starts = pointsByRole.failures

@@ -28,7 +28,10 @@ export const createVendorProvider = (options: VendorProviderOptions): MetricsPro
   },
 });
 
-/** The key includes the namespace and Deployment, because `command: sweep` queries several rollouts. */
+/**
+ * The query cache key includes the namespace and Deployment, because `command: sweep` queries several rollouts, whose
+ * metrics may have the same name.
+ */
 const getQueryCacheKey = ({ metric, arm, store }: BoundQuery): string =>
   JSON.stringify([metric, arm, store?.values.namespace, store?.values.deployment]);
 

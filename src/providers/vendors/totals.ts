@@ -7,7 +7,10 @@ import type { PointsByRole, VendorPoint } from './poll.ts';
 
 /** The running total of either the requests or the failures of one pod. */
 interface RunningTotal {
-  /** The highest count seen for each bucket, by its start time. A total that fell would look like a counter reset. */
+  /**
+   * The highest count seen for each time bucket, keyed by its start time. A lower count from a later poll is ignored,
+   * because a falling total would look like a counter reset.
+   */
   readonly counts: ReadonlyMap<Ms, number>;
   /** The cumulative points. A point never changes once it has been reported. */
   readonly points: Series['points'];

@@ -58,8 +58,8 @@ const classifyExternalMetricError = (name: string, failure: CallProblem): Sample
 };
 
 /**
- * Unlike an autoscaler, this does not add up several series of an external metric, because a sum of ratios is
- * meaningless.
+ * Reads one value from the External Metrics API. Unlike an autoscaler, it does not add up several series, because the
+ * metric may be a ratio, and a sum of ratios is meaningless.
  */
 export const readExternalMetric = async (
   { cluster, timeoutMs = ENDPOINT_TIMEOUT_MS }: ExternalMetricOptions,

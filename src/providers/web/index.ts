@@ -17,8 +17,8 @@ const listNonEndpointQueries = (queries: readonly BoundQuery[]): readonly BoundQ
 const DEFAULT_SCRAPE_INTERVAL_MS = 15_000;
 
 /**
- * The slower scrape interval determines when a value reflects a new weight. Counters keep the interval of the base
- * provider.
+ * Merges the pre-flight results of the base metrics provider and of web or external metrics. The longer scrape interval
+ * is kept, because it determines when all values reflect a new weight. Counters keep the base provider's interval.
  */
 const mergeProviderChecks = (
   baseCheck: ProviderCheckResult,

@@ -74,7 +74,8 @@ export const fetchEndpointJson = async (
 ): Promise<JsonResult> => {
   const url = resolveWebUrl(configuredUrl, options.web);
   if (url === null) return createInvalidEndpointProblem('`url` is a relative path, but `web` is not set in this job');
-  // The URL is checked for `..` again, because it may come from the saved state.
+  // Config validation already rejects `..` in the URL. It is checked again here, because the URL may come from the
+  // saved state, which is untrusted.
   if (hasPathTraversal(url)) return createInvalidEndpointProblem('`url` has `..` in its path');
   const response = await sendWebRequest(options, url, signal);
   if (response.kind === 'unreachable')

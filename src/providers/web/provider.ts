@@ -16,16 +16,19 @@ import { buildMissingValueFinding, convertResultToSample } from './sample-result
 
 export type EndpointOptions = WebRequestOptions & ExternalMetricOptions & { readonly clock: Pick<Clock, 'now'> };
 
-/** At this interval, the two requests for stable and the canary put no real load on the user's server. */
+/**
+ * The time between polls of a web endpoint. Two requests at this interval, one for stable and one for the canary, put
+ * no real load on the user's server.
+ */
 const WEB_POLL_INTERVAL_MS: Ms = 2_000;
 /**
- * A metrics adapter may timestamp a value with the query time although it comes from an earlier scrape, so at least
- * this delay is assumed.
+ * The minimum age that is assumed for an external metric's value. A metrics adapter may timestamp a value with the
+ * query time, although it comes from an earlier scrape.
  */
 const MIN_EXTERNAL_METRIC_DELAY_MS: Ms = 15_000;
 /**
- * Pre-flight polls a counter this many more times, to detect several pods taking turns to respond with their own
- * counts.
+ * Pre-flight polls a web endpoint's counter this many extra times. That reveals a URL that is load-balanced over
+ * several pods, each of which returns only its own count.
  */
 const EXTRA_PREFLIGHT_POLLS = 4;
 

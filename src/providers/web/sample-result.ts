@@ -68,7 +68,8 @@ const selectRuleForMissingValue = (missingValue: MissingValue): RuleId => {
 };
 
 export const buildMissingValueFinding = (query: BoundQuery, missingValue: MissingValue): Finding => {
-  // A ratio is NaN while there is no traffic, but a counter must always be a number.
+  // NaN from a single-value metric gets a separate finding, because a ratio is NaN while there is no traffic. That
+  // explanation does not apply to a counter, which must always be a number.
   const isIdle = missingValue.kind === 'no-data' && missingValue.why === 'nan' && query.kind === 'measured';
   return createFinding(
     isIdle ? 'query-nan' : selectRuleForMissingValue(missingValue),

@@ -3,7 +3,10 @@ import { compileSelector } from '../../../promql/selectors.ts';
 import type { CounterQuery } from '../counters.ts';
 import { type CounterSample, pairStoredAndScrapedSeries } from './series-pairing.ts';
 
-/** A counter up to this value may have started after Prometheus's last scrape, so Prometheus need not have it yet. */
+/**
+ * A series that a pod exposes but Prometheus lacks is tolerated up to this counter value, because it may have appeared
+ * after Prometheus's last scrape.
+ */
 const MAX_NEW_COUNTER_VALUE = 3;
 
 export const listRequestCountSeries = (sample: CounterSample): readonly Series[] =>
@@ -19,8 +22,8 @@ const filterSeriesInLatestScrape = (series: readonly Series[]): readonly Series[
   });
 
 /**
- * True if the pods, scraped after Prometheus was queried, expose the same counters as Prometheus has. Relabelled,
- * dropped or duplicated series would give the selector a different meaning.
+ * True if a direct scrape of the pods, taken after Prometheus was queried, has the same counters as Prometheus. If
+ * Prometheus relabels, drops or duplicates series, the same selector would count different requests in the two sources.
  */
 export const doesScrapeMatchPrometheus = (
   query: CounterQuery,
@@ -58,8 +61,8 @@ export const doesScrapeMatchPrometheus = (
 };
 
 /**
- * `failures` may be a different metric that another component exports. If Prometheus has failure series, the pods must
- * expose at least one of them.
+ * True if the pods expose at least one of the `failures` series that Prometheus has, or if it has none. Otherwise
+ * another component may export the failure metric, and a direct scrape of the pods would miss every failure.
  */
 const hasScrapedFailureSeries = (
   prometheusSample: CounterSample,

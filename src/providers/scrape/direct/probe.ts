@@ -35,8 +35,8 @@ interface DirectScrapeChoice {
 }
 
 /**
- * Slightly shorter than the polling interval for a canary that appears to be failing, so that each such poll gets a new
- * scrape.
+ * The minimum time between two direct scrape rounds. It is slightly shorter than the faster polling interval that is
+ * used while the canary appears to be failing, so that each of those polls gets a new scrape.
  */
 const MIN_ROUND_INTERVAL_MS: Ms = 200;
 
@@ -123,8 +123,8 @@ const probeMetricsEndpoint = async (
 };
 
 /**
- * At or above these request rates, per pod and in total, one scrape per pod per second shifts the canary's traffic
- * share by at most two percentage points.
+ * The request rates, per pod and in total, from which it is harmless if an app counts scrapes as requests. At these
+ * rates, one scrape per pod per second shifts the canary's measured traffic share by at most two percentage points.
  */
 const BUSY_REQUESTS_PER_SECOND = { perPod: 20, total: 50 } as const;
 const MAX_PROBE_SCRAPES = 8;
