@@ -2,8 +2,9 @@ import { createFinding, type Finding } from '../findings/finding.ts';
 import { classifyRunOrder, describeWorkflowRun, type RunAttempt } from '../model/run-order.ts';
 
 /**
- * Returns an error for an older push that arrives late, and a warning for an older run that a person re-ran. `newerRun`
- * is the run of the active rollout, or of the last promoted one.
+ * Checks that this workflow run is not older than `newerRun`, which is the run of the active rollout or of the last
+ * promoted one. Returns an error if the run of an older push starts late, and a warning if a person re-ran an older
+ * run.
  */
 export const checkWorkflowRunOrder = (run: RunAttempt, newerRun: RunAttempt, where: string): Finding | null => {
   const [thisRunText, newerRunText] = [describeWorkflowRun(run), describeWorkflowRun(newerRun)];

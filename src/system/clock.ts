@@ -2,13 +2,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clock } from '../ports/clock.ts';
 import type { Ms } from '../util/units.ts';
 
-/** Node's timers overflow with a longer delay. */
+/** The longest delay that Node's timers support. A longer delay overflows a 32-bit integer. */
 const MAX_TIMER_DELAY_MS = 2_147_483_647;
 
 /**
  * Creates a clock that keeps advancing if the system time is set back, so that polls, samples and Lease renewals are
- * not delayed. Both sources return epoch milliseconds. The monotonic source counts on from a single reading of the wall
- * time.
+ * not delayed. `readWallTime` and `readMonotonicTime` both return epoch milliseconds. The monotonic time is one initial
+ * reading of the wall time, plus the time elapsed since.
  */
 export const createMonotonicClock = (readWallTime: () => Ms, readMonotonicTime: () => Ms): Clock => {
   const now = (): Ms => Math.max(readWallTime(), Math.floor(readMonotonicTime()));

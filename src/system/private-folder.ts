@@ -27,8 +27,8 @@ const STANDARD_STREAM_COUNT = 3;
 const OWNER_ONLY_FILE_MODE = 0o600;
 
 /**
- * Only Linux reopens the file for each read of `/dev/fd/N`. On other systems a second read would start at the end of
- * the file.
+ * True if a secret file can be deleted at once and passed to a child process as `/dev/fd/N`. Only Linux reopens the
+ * file each time that path is opened. On other systems, a second read would start at the end of the file.
  */
 const CAN_READ_UNLINKED_FILES = process.platform === 'linux';
 

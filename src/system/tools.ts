@@ -16,7 +16,10 @@ export interface ToolsOptions extends ManifestRoots {
   readonly exportKubeconfig: () => string;
 }
 
-/** The output limit exceeds the manifest limit, because Helm prints the chart's files in addition to the manifests. */
+/**
+ * The most bytes that a tool may print. This is more than the size limit for manifests, because Helm prints the chart's
+ * files in addition to the manifests.
+ */
 const MAX_OUTPUT_BYTES = 4 * MAX_MANIFEST_MIB * 1024 * 1024;
 const MAX_ERROR_LENGTH = 64 * 1024;
 
@@ -35,8 +38,8 @@ const spawnProgram = (program: Program, args: readonly string[], launch: LaunchO
       cwd,
       env,
       stdio: [stdin === undefined ? 'ignore' : 'pipe', 'pipe', 'pipe', ...descriptors],
-      // Helm gets its own process group. A terminal sends Ctrl-C to the whole group, and an interrupted Helm fails or
-      // undoes its upgrade.
+      // Helm runs in its own process group, so that it does not receive the Ctrl-C that a terminal sends to the
+      // action's group. An interrupted Helm would fail or undo its upgrade.
       detached: program === 'helm',
       windowsHide: true,
     });
@@ -83,8 +86,8 @@ const runProgram = (
   const launch = { cwd: options.workspace, stdin, descriptors: folder.descriptors };
   if (program !== 'helm')
     return spawnProgram(program, args, { ...launch, env: { ...options.environment, ...environment } });
-  // The `HELM_KUBE*` variables can be dropped, because `parseHelmCommand` has rejected any that differ from this
-  // kubeconfig.
+  // Helm does not inherit the `HELM_KUBE*` variables. No setting is lost, because `parseHelmCommand` has rejected any
+  // of them that differ from the action's kubeconfig.
   const inheritedVariables = Object.entries(options.environment).filter(
     ([name]) => !/^(?:HELM_KUBE|INPUT_)/.test(name),
   );

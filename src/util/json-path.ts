@@ -12,7 +12,8 @@ type PathStep =
 export interface JsonPath {
   readonly steps: readonly PathStep[];
   /**
-   * The literal after `==` that the selected value is compared with. Null if the value itself is used as the number.
+   * The literal after `==` at the end of the JSONPath, with which the selected value is compared. Null if the path has
+   * no comparison, in which case the selected value is the metric's value.
    */
   readonly equals: string | null;
 }

@@ -24,7 +24,7 @@ const withSortedKeys = (record: UnknownRecord): UnknownRecord =>
 export const toCanonicalJson = (value: unknown): string =>
   JSON.stringify(value, (_key, member: unknown) => (isRecord(member) ? withSortedKeys(member) : member)) ?? 'null';
 
-/** Returns undefined if the text is not valid JSON. */
+/** Parses JSON, and returns undefined instead of throwing if the text is not valid. */
 export const parseJson = (text: string): unknown => {
   try {
     return JSON.parse(text);

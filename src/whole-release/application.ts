@@ -1,4 +1,5 @@
-// Gives one job access to the application: its inputs, and the manifests or Helm release that they name.
+// Gives one workflow job access to the application that it releases: the job's inputs, and the manifests or Helm
+// release that they name.
 import { createFinding, type Finding } from '../findings/finding.ts';
 import type { KubeObject } from '../kube/objects/objects.ts';
 import type { ApplicationSpec, GeneratedDocument } from '../model/application.ts';
@@ -40,7 +41,10 @@ export interface InstalledRevision {
 export interface Application {
   readonly cluster: Cluster;
   readonly clock: Clock;
-  /** Undefined if the job has none of the application inputs, as in a sweep. */
+  /**
+   * The inputs that describe the application, such as `helm` and `apply`. Undefined if the job has none of them, as
+   * with `command: sweep`.
+   */
   readonly spec: ApplicationSpec | undefined;
   readonly secrets: SecretMasker;
   readonly tools: Tools;
@@ -51,8 +55,8 @@ export interface Application {
   /** Returns the Helm client for a namespace, or null if there is no `helm` input. */
   getHelmClient(namespace: string): ResultOrFindings<HelmClient> | null;
   /**
-   * Loads the chart or manifests once and caches the result. `isInstall` means that no Helm release exists yet.
-   * `images` has moving tags already resolved.
+   * Loads the chart or manifests once and caches the result. `isInstall` means that no Helm release exists yet. In
+   * `images`, mutable tags such as `latest` are already resolved to digests.
    */
   loadSource(
     namespace: string,
@@ -64,7 +68,10 @@ export interface Application {
    * this run waited.
    */
   renderForPlan(helm: HelmClient, namespace: string, isInstall: boolean): Promise<ResultOrFindings<ReleaseSource>>;
-  /** Replaces the matching documents of the cached source with these generated ones. */
+  /**
+   * Puts documents with generated values, such as a Secret with a random password, into the cached rendering of the
+   * chart. Each replaces the document of the same object.
+   */
   useGenerated(documents: readonly GeneratedDocument[]): Promise<ResultOrFindings<ReleaseSource>>;
   readRevision(helm: HelmClient, number: number): Promise<ResultOrFindings<InstalledRevision>>;
 }

@@ -79,9 +79,10 @@ export const readRollbackHooks = async (
 };
 
 /**
- * Pre-upgrade hooks must run once, before the canary, so the action runs them and passes `--no-hooks` to Helm. That
- * flag also skips the post-upgrade hooks, so the action runs those too. It also takes over the hooks if a hook's delete
- * policy could make Helm delete data.
+ * Parses a rendered chart, and decides whether Helm or the action runs its hooks. Pre-upgrade hooks must run once,
+ * before the canary, so the action runs them and passes `--no-hooks` to Helm. That flag also skips the post-upgrade
+ * hooks, so the action runs those too. The action also runs all hooks itself if a hook's delete policy could make Helm
+ * delete data.
  */
 const parseRenderedChart = async (
   reader: SourceReader,
@@ -156,8 +157,8 @@ export const reloadChartWithGeneratedValues = async (
     );
     if (differingDocuments.length === 0) return loaded;
   }
-  // The earlier render may differ because the cluster has changed since. A second render made right away differs only
-  // in generated values.
+  // The chart is rendered once more, because a difference from the earlier rendering may come from a change in the
+  // cluster. Two renderings made back to back differ only in generated values, such as random passwords.
   const secondRender = await helm.render(isInstall);
   if (!secondRender.ok) return problem([secondRender.problem]);
   if (secondRender.value === null) return ok({ ...loaded.value, chart: { ...chart, generated: [] } });

@@ -60,8 +60,8 @@ const runApplicationStep = async (
 };
 
 /**
- * Returns null if everything is applied and ready. `isRolledBack` is true if the release failed before it changed any
- * existing object.
+ * Applies a release directly, without a canary. Returns null if everything is applied and ready, and otherwise the
+ * reason for the failure. `isRolledBack` is true if the release failed before it changed any existing object.
  */
 export const applyWithoutCanary = async (
   context: TaskContext,

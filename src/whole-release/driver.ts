@@ -41,7 +41,8 @@ const toWriteOutcome = (step: ApplicationStep, { progress, result, remainingTask
   if (result.kind === 'waiting') return buildDoneOutcome(progress, { waitingFor: result.why });
   if (result.kind === 'unreachable') return { kind: 'failed', code: 'cluster-unreachable', reason: result.why };
   const { reason } = result;
-  // Traffic is already back on stable, so the rollout still cleans up and releases its lock despite this failure.
+  // A failure in the `finish` step is only recorded. That step runs after the promotion, when traffic is back on
+  // stable, so the rollout can still clean up and release its lock.
   if (step === 'finish')
     return buildDoneOutcome({
       ...progress,

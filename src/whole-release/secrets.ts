@@ -31,7 +31,9 @@ export interface SecretMasker {
 const MASK = '***';
 /** Masking shorter values would make messages unreadable. */
 const MIN_SECRET_LENGTH = 4;
-/** A value longer than this is masked even if it occurs inside a word. */
+/**
+ * A secret longer than this many characters is masked wherever it occurs. A shorter one is masked only as a whole word.
+ */
 const MAX_WORD_LENGTH = 12;
 const MAX_MESSAGE_LENGTH = 1_000;
 
@@ -48,8 +50,8 @@ const IMAGE_KEY = /(?:image|tag|repository|registry|digest|version)$/i;
 const REFERENCE_KEY = /(?:name|ref|path|topologykey)$|^existing|^key$/i;
 const BOOLEAN_OR_NULL = /^(?:true|false|null|none)$/i;
 /**
- * A tool may quote, truncate or split a secret. Its runs of letters and digits are matched separately, so that they are
- * still masked.
+ * Matches the runs of letters and digits in a secret. Each run is also masked on its own, because a tool may quote,
+ * truncate or split the secret.
  */
 const ALPHANUMERIC_RUN = /[A-Za-z0-9]{6,}/g;
 /**
@@ -94,7 +96,8 @@ export const createSecretMasker = (): SecretMasker => {
   /** An ordinary word counts as a secret only if its key is named like a credential. */
   const registerPossibleSecret = (key: string, value: string, collection: SecretCollection): void => {
     if (isCredentialKey(key) && !BOOLEAN_OR_NULL.test(value)) {
-      // Helm splits `--set` at commas, and quotes the piece that it cannot parse.
+      // Each piece of a credential between commas or `=` is masked too, because Helm splits `--set` at commas, and its
+      // error quotes the piece that it cannot parse.
       for (const piece of value.length < 200 ? [value, ...value.split(/[,=]/)] : [value])
         addToSecretCollection(credentials, piece);
       return;
@@ -107,7 +110,8 @@ export const createSecretMasker = (): SecretMasker => {
   const registerHelmValues = (values: unknown, key = ''): void => {
     if (Array.isArray(values)) for (const item of values) registerHelmValues(item, key);
     else if (isRecord(values)) {
-      // In an `env` entry, the key that describes the value is in the `name` field.
+      // In a `{ name, value }` pair such as an `env` entry, `name` shows whether the value is a credential, so it is
+      // used as the value's key.
       const entryName = typeof values['name'] === 'string' ? values['name'] : 'value';
       for (const [name, value] of Object.entries(values))
         registerHelmValues(value, name === 'value' ? entryName : name);

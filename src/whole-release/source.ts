@@ -36,8 +36,8 @@ export interface RenderedChart {
 export interface ReleaseSource {
   readonly digest: string;
   /**
-   * The chart's digest as version bbafa646 of the action computed it. Rollouts started by that version have this
-   * digest.
+   * The chart's digest as the action computed it at commit bbafa646. It is needed to recognise a rollout that was
+   * started by that version of the action.
    */
   readonly earlierDigest?: string;
   /** The release's objects, excluding the migrations. */
@@ -98,14 +98,14 @@ export const parseSourceObjects = async (
 };
 
 /**
- * Kustomize errors are cut off at these words, after which they quote a line of a `.env` file, a literal, a patch or a
- * whole object.
+ * Matches the part of a Kustomize error that is cut off because it may contain secrets. After these words, Kustomize
+ * quotes a line of a `.env` file, a literal, a patch or a whole object.
  */
 const KUSTOMIZE_QUOTED_CONTENT = /(utf8 bytes|literal sources?|key name|patch(?= ?[:"[])|patch from|map\[|\{).*/s;
 
 /**
- * The standalone `kustomize` is tried first, because a team that installs it builds with it, and it is newer than the
- * one in kubectl.
+ * Builds a kustomization. The standalone `kustomize` is tried before `kubectl kustomize`, because it is newer, and a
+ * team that installs it uses it for its own builds.
  */
 const buildKustomization = async (
   reader: SourceReader,
@@ -120,7 +120,8 @@ const buildKustomization = async (
     return problem([createFinding('program-not-installed', input, message, 'Install one of them in an earlier step')]);
   }
   if (buildResult.code === 0) return parseSourceObjects(reader, input, `kustomize build ${path}`, buildResult.stdout);
-  // Kustomize quotes a patch between backticks, across several lines.
+  // A Kustomize error may quote a patch between backticks, across several lines. The patch is removed before the error
+  // is logged.
   const text = buildResult.stderr.slice(Math.max(0, buildResult.stderr.search(/^error: /im))).replace(/`\n.*\n`/s, '…');
   const [error = ''] = text.split('\n');
   reader.logToolError('Kustomize', error.replace(/^error: /i, '').replace(KUSTOMIZE_QUOTED_CONTENT, '$1 …'));
@@ -136,7 +137,8 @@ const readManifestPaths = async (
     const entry = reader.tools.loadManifests(path);
     if (entry.kind === 'refused') return problem([createFinding('apply-unreadable', input, `${path} ${entry.why}`)]);
     if (entry.kind === 'kustomization') return buildKustomization(reader, input, path, entry.folder);
-    // Files are read in batches, because each one that only kubectl can parse starts a process.
+    // Files are parsed in batches to limit the number of concurrent processes. Each file that the built-in parser
+    // rejects starts a kubectl process.
     return concatResultLists(
       await mapInBatches(entry.files, (file) => parseSourceObjects(reader, input, file.path, file.text)),
     );
@@ -152,12 +154,18 @@ const createMigrationMapper =
   (origin: SourceMigration['origin']) =>
   (object: KubeObject): SourceMigration => ({ object, origin, when: 'before', replaces: true, deleteOn: [] });
 
-/** Plain manifests may carry Helm or Argo CD hook annotations, even though neither tool applies them. */
+/**
+ * True if a Job has Helm's `pre-upgrade` or Argo CD's `PreSync` hook annotation. In plain manifests, such a Job is run
+ * as a migration, even though neither tool is involved.
+ */
 const hasPreUpgradeHookAnnotation = (job: KubeObject): boolean =>
   /\bpre-upgrade\b/.test(getObjectAnnotation(job, 'helm.sh/hook') ?? '') ||
   /\bPreSync\b/.test(getObjectAnnotation(job, 'argocd.argoproj.io/hook') ?? '');
 
-/** Moves the migration Jobs out of `objects`, and adds those from separate files with `images` applied. */
+/**
+ * Separates a release's migration Jobs from its other objects. Jobs that `migrations` names by file are added to the
+ * migrations, with their images replaced by those in `images`.
+ */
 export const separateMigrations = async (
   reader: SourceReader,
   { migrations: entries, helm }: ApplicationSpec,

@@ -26,8 +26,8 @@ export const buildNotLockedError = (ref: ObjectRef): PlannedRequests =>
   problem(`${formatObjectRef(ref)} is not locked by this run, so it was not changed.`);
 
 /**
- * Deletes an object only if it carries this run's fencing token. The request's preconditions come from the read that
- * showed the token.
+ * Plans the deletion of an object, but only if it carries this run's fencing token. The delete has preconditions from
+ * the read that showed the token, so it fails if the object has been replaced or changed since.
  */
 export const planObjectDeletion = (
   cache: ObjectCache,

@@ -84,11 +84,17 @@ export const reportPolicyMismatch = (
   report(rule, { where, message: `${where} ${fact}: ${consequence}.`, ...details, ...allowance });
 };
 
-/** The advice names RBAC, because the policy is copied by default if the permissions are granted. */
+/**
+ * Formats the advice for a policy that the canary gets no copy of. The advice asks for RBAC permissions, because the
+ * rollout copies such a policy by default if it has them.
+ */
 export const formatCopyPermissionAdvice = (kind: string): string =>
   `Missing RBAC permissions to copy it for the canary. Grant get, list, create, patch and delete on ${kind} objects.`;
 
-/** Describes a policy that selects the pods of only one version. `consequence` applies if that version is stable. */
+/**
+ * Describes a policy that selects the pods of only one version. The `consequence` text is used only if the policy
+ * selects stable and misses the canary.
+ */
 export const describeSingleVersionPolicy = (
   target: Target,
   kind: string,

@@ -1,4 +1,5 @@
-// Reports monitors that miss the canary's pods, or that label its series so that a query misses them.
+// Reports Prometheus monitors, such as ServiceMonitors, that do not scrape the canary's pods, or that label the
+// canary's series so that a metric's query misses them.
 
 import type { RollbackRisk } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
@@ -111,7 +112,7 @@ const listPromqlExpressions = (metric: ConfiguredMetric): readonly string[] => {
 
 interface QueryMatcher {
   readonly label: string;
-  /** The matcher's value. A placeholder is written as `<service>`. */
+  /** The value in the PromQL label matcher. A placeholder such as `{{service}}` is stored as `<service>`. */
   readonly value: string;
   readonly text: string;
   readonly hasPodsMatcher: boolean;
@@ -159,8 +160,9 @@ const listMonitoredMetricsServices = (cache: ObjectCache, target: Target): reado
 };
 
 /**
- * Reports a matcher that hardcodes stable's Service name. Only selectors with `{{pods}}` are checked, because others
- * may intentionally read stable for both versions.
+ * Reports a PromQL label matcher that hardcodes the name of stable's Service, and so would find no canary series. Only
+ * series selectors that contain `{{pods}}` are checked, because other selectors may intentionally read stable's series
+ * for both versions.
  */
 const checkHardcodedServiceName = (
   { target, spec }: CheckContext,
@@ -176,7 +178,8 @@ const checkHardcodedServiceName = (
     .find(({ label, value, hasPodsMatcher }) => hasPodsMatcher && value === name && holdsServiceName(label));
   if (monitor === undefined || matcher === undefined) return;
   const affectsVerdict = !metric.dryRun && spec.judgement.mode !== 'dry-run' && metric.onNoData !== 'ignore';
-  // Only a `query` metric is rejected. Counters may also be scraped directly from the pods, without a monitor's labels.
+  // A hardcoded Service name is an error only in a `query` metric. Other metrics get a warning, because their counters
+  // may also be scraped directly from the pods, without a ServiceMonitor's labels.
   const isError = metric.kind === 'measured' && affectsVerdict && spec.command !== 'rollback';
   const suggestion = name === target.service ? '="{{service}}"' : `=~"${name}|${copy}"`;
   report('monitor-label-selects-stable', {
@@ -206,8 +209,10 @@ const listLabelsCopiedFromService = ({
   });
 
 /**
- * Reports a matcher on a label that the canary's Service shares with stable's. The copy must keep the labels, or no
- * monitor would select it. This is only a warning, because the series may come from another scrape target.
+ * Reports a PromQL label matcher that would count the canary's series as stable's, because the label comes from the
+ * Service and is the same for both versions. The canary's copy of the Service must keep stable's labels, or no
+ * ServiceMonitor would select it. The finding is only a warning, because the series may come from another scrape
+ * target.
  */
 const checkSharedServiceLabel = (
   { target }: CheckContext,
@@ -249,8 +254,8 @@ const checkMetricsAgainstMonitorLabels = (context: CheckContext, report: ReportF
 };
 
 /**
- * A missing copy of these monitors is only a warning, because releases that use router metrics or direct scrapes do not
- * need it.
+ * If the canary gets no copy of a monitor of these kinds, pre-flight only warns. A release that uses the router's
+ * metrics, or scrapes the pods directly, does not need the monitor.
  */
 const WARNING_ONLY_KINDS: readonly CopiedKind[] = ['PodMonitoring', 'VMServiceScrape', 'VMPodScrape'];
 
@@ -260,7 +265,8 @@ export const monitorsCheck = defineRule({
     kind: COPIED_RESOURCE_KINDS[kind],
     why: 'detect monitors that do not scrape the canary',
   })),
-  // The workload's own RBAC permissions already include `list` on Services.
+  // This check lists Services without declaring an RBAC permission, because every rollout of the workload already needs
+  // `list` on Services.
   extraReads: ({ target }) => [createListRef(SERVICE, target.namespace)],
   check: (context, report) => {
     const reportAsWarning: ReportFinding = (rule, { allow: _, ...details }) =>

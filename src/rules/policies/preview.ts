@@ -1,5 +1,5 @@
-// Checks that the policies that protect the app also protect its preview, because any client that sends the preview
-// header can reach it.
+// Checks that the policies that protect the app also protect its preview (the `preview` input). Any client that sends
+// the preview header can reach the new version, and would bypass a policy that does not cover it.
 
 import type { Finding } from '../../findings/finding.ts';
 import {
@@ -132,7 +132,8 @@ const checkPoliciesCoverPreviewPod = (context: CheckContext, report: ReportFindi
   const { target } = context;
   const previewBackend = target.preview?.own ?? null;
   if (previewBackend === null) return;
-  // The copy of a NetworkPolicy covers both the canary and the preview pod.
+  // The preview pod needs no NetworkPolicy of its own, because the canary's copy of a NetworkPolicy selects both the
+  // canary's pods and the preview pod.
   const companions = target.companions.filter(
     ({ ref }) => ref.kind === 'NetworkPolicy' || isPlannedCopy(target, toPreviewCopyRef(ref)),
   );
@@ -151,7 +152,8 @@ const checkPoliciesCoverPreviewPod = (context: CheckContext, report: ReportFindi
 
 export const previewPoliciesCheck = defineRule({
   name: 'preview-policies',
-  // These kinds are not in `lists`, because the check reports an unreadable kind itself, as an error.
+  // The authentication policy kinds are in `optionalReads` instead of `lists`. If RBAC forbids listing one, this check
+  // reports an error itself, whereas pre-flight would only report the kind as not checked.
   optionalReads: listAuthPolicyReads,
   extraPermissions: ROUTE_AUTH_POLICY_KINDS.map((type) =>
     buildOptionalListPermission(type, 'detect authentication policies that do not cover a preview'),

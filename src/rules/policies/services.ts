@@ -112,7 +112,8 @@ export const gatewayPoliciesCheck = defineRule({
     for (const policyKind of SERVICE_POLICY_KINDS) checkStableOnlyServicePolicies(context, report, policyKind);
     checkEnvoyGatewayConsistentHash(context, report);
     checkGlooUpstreamSettings(context, report);
-    // This check uses the Traefik objects that the bypass-route check lists.
+    // The Traefik check lists no objects itself. It uses the IngressRoutes and TraefikServices that `bypassPathsCheck`
+    // has listed.
     checkTraefikSharedBalancers(context, report);
   },
 });

@@ -20,8 +20,9 @@ const listServicesPerRoute = ({ spec }: KubeObject): readonly (readonly unknown[
   asArray(asRecord(spec)['routes']).map((route) => asArray(asRecord(route)['services']));
 
 /**
- * Lists the entries whose Traefik load balancer is named after their Service and port: all entries of a TraefikService,
- * and those of a route with several services.
+ * Lists the backend entries for which Traefik names the load balancer after the Service and port, so that other objects
+ * may share it. These are all backends of a TraefikService, and the backends of an IngressRoute's routes that have
+ * several.
  */
 const listSharedBalancerEntries = (object: KubeObject): readonly unknown[] => {
   if (object.kind === INGRESS_ROUTE.kind)
@@ -37,8 +38,8 @@ const listSharedBalancerEntries = (object: KubeObject): readonly unknown[] => {
 };
 
 /**
- * Lists the entries that are the only service of their route. Once the canary is added, their load balancer gets a name
- * that other objects may share.
+ * Lists the backends of an IngressRoute that are alone in their route. Once the canary is added as a second backend,
+ * Traefik names their load balancer after the Service and port, and other objects may then share it.
  */
 const listSoleServiceEntries = (object: KubeObject): readonly unknown[] =>
   listServicesPerRoute(object)
@@ -57,7 +58,8 @@ const selectStableServiceEntries = (
         (asString(kind) || 'Service') === 'Service' &&
         (asString(entryNamespace) || namespace) === namespace,
     )
-    // These fields configure a mirroring TraefikService, not its Service, so they are excluded from the comparison.
+    // The mirroring fields configure the TraefikService rather than the load balancer of its backend Service, so they
+    // are ignored when backend settings are compared.
     .map((entry) => ({ ...entry, mirrors: null, mirrorBody: null, maxBodySize: null, percent: null }));
 
 /**

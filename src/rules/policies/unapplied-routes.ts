@@ -81,7 +81,10 @@ const overridesDestinationToStable = (middleware: KubeObject, { service, namespa
       name.toLowerCase() === DST_OVERRIDE_HEADER && (asString(value) ?? '').startsWith(`${service}.${namespace}.`),
   );
 
-/** Each kind is listed only for the routes that it can affect, so that other users do not need the RBAC permission. */
+/**
+ * The kinds that the Linkerd checks list: ServiceProfiles and Traefik Middlewares. Each is listed only if it can affect
+ * the rollout's routes, so that other rollouts do not need the RBAC permission.
+ */
 export const LINKERD_LISTS: readonly ListedKind[] = [
   {
     kind: SERVICE_PROFILE,
@@ -178,7 +181,8 @@ const checkWaypointDoubleSplit = (
 };
 
 /**
- * A VirtualService's `hosts` names the destination, but users often put the caller there:
+ * Reports a VirtualService whose `hosts` names only other workloads' Services, so that calls to stable's Service are
+ * not split. `hosts` must name the destination, but users often put the caller there:
  * https://github.com/istio/istio/issues/9268
  */
 const checkVirtualServiceHosts = (
@@ -197,7 +201,8 @@ const checkVirtualServiceHosts = (
     return service !== undefined && getServiceSelector(service) !== null && !serviceSelectsLabels(service, labels);
   };
   const [host, ...otherHosts] = specs.flatMap(({ hosts }) => asArray(hosts));
-  // A VirtualService that also routes to another workload's Service is a deliberate facade for several Services.
+  // A VirtualService that also routes to another workload's Service is a deliberate facade for several Services, so its
+  // `hosts` is not reported as a mistake.
   const isFacade = specs
     .flatMap(listActiveDestinations)
     .some((destination) => isOtherWorkloadHost(destination['host']));

@@ -91,9 +91,9 @@ const isSameKind = (a: ObjectKind, b: ObjectKind): boolean => a.kind === b.kind 
 const isIngress = (object: KubeObject): boolean => isSameKind(object, INGRESS);
 
 /**
- * True if the object routes traffic to the Service. The kind's routers decide, because they know how to read its
- * weights. A route that cannot be split still counts. If no router recognises an Ingress, its standard backend fields
- * decide.
+ * True if the Ingress or route sends traffic to the Service, even if the rollout could not split that traffic. The
+ * router adapters for the object's kind decide, because they know how to read its weights. If no adapter recognises an
+ * Ingress, its standard backend fields decide.
  */
 const routesToService = ({ paths, target }: RuleContext, object: KubeObject, name: string): boolean => {
   const { namespace, subsets } = target;
@@ -275,13 +275,13 @@ const selectUnsplitServices = (context: CheckContext, services: readonly KubeObj
 };
 
 /**
- * Detects Services and routes that reach stable's pods without being split. Direct calls to the Service appear in no
- * object, and can only be measured.
+ * Detects Services and routes whose traffic reaches stable's pods without being split. Clients that call the Service
+ * directly are not detected, because no Kubernetes object describes them. Only metrics can show their traffic.
  */
 export const bypassPathsCheck = defineRule({
   name: 'other-paths',
-  // The route kinds depend on the cluster, so `lists` cannot name them. `preflight/path-kinds.ts` adds the `list`
-  // permission for the served kinds other than Ingress.
+  // The route kinds to list depend on which CRDs the cluster serves, so the static `lists` field cannot name them. For
+  // each served kind other than Ingress, `preflight/path-kinds.ts` adds the `list` permission.
   extraReads: (context) =>
     [SERVICE, ...listRouteKinds(context)].map((type) => createListRef(type, context.target.namespace)),
   optionalReads: ({ target }) => listClusterWideIngressReads(target),

@@ -34,8 +34,9 @@ const grantsRouteAccessToService = (grant: KubeObject, route: ObjectRef, service
 };
 
 /**
- * Checks that a ReferenceGrant for stable's Service covers the canary's too. If stable has no grant, the route either
- * needs none (a mesh's consumer route) or reports the error in its status.
+ * Checks that the ReferenceGrant that lets a route use stable's Service covers the canary's Service too. Nothing is
+ * reported if stable's Service has no grant. The route then either needs none (a mesh's consumer route), or shows the
+ * error in its own status.
  */
 const checkReferenceGrants = (context: CheckContext, report: ReportFinding): void => {
   const { namespace, service, canaryService } = context.target;
@@ -72,8 +73,8 @@ const checkCrossNamespaceInputs = ({ spec, target }: CheckContext, report: Repor
 
 export const otherNamespaceCheck = defineRule({
   name: 'other-namespace',
-  // Few releases use a route in another namespace, so the Role omits `list` on ReferenceGrants. The warning suggests it
-  // when needed.
+  // Few releases use a route in another namespace, so the generated Role omits `list` on ReferenceGrants. If a release
+  // needs that permission and lacks it, a warning suggests granting it.
   optionalReads: ({ target }) =>
     listRoutesNeedingReferenceGrant(target).length === 0 ? [] : [createListRef(REFERENCE_GRANT, target.namespace)],
   check: (context, report) => {

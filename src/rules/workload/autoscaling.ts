@@ -23,7 +23,10 @@ const checkAutoscalerFrozen = ({ target }: CheckContext, report: ReportFinding):
   report('autoscaler-frozen', { where: formatObjectRef(ref), message, advice });
 };
 
-/** These HPA metric types measure the load on both versions, so they can scale the canary to stable's size. */
+/**
+ * These HPA metric types measure the combined load on stable and the canary. The canary's copy of the HPA would
+ * therefore scale for the whole load, possibly to stable's size.
+ */
 const SHARED_METRIC_TYPES = ['Object', 'External'];
 
 const checkSharedHpaMetrics = ({ target }: CheckContext, report: ReportFinding): void => {

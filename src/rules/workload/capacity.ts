@@ -18,8 +18,8 @@ import { type CheckContext, defineRule, type ReportFinding } from '../define-rul
 import { ALL_NODES, ALL_PODS, countSchedulablePods, selectEligibleNodes } from './nodes.ts';
 
 /**
- * Computes the rollout's additional usage, by quota resource name. Objects that pre-flight dry-runs are omitted,
- * because admission already counts them.
+ * Computes how much the rollout adds to a ResourceQuota's usage, by resource name. Objects that pre-flight sends as a
+ * dry run are omitted, because the API server checks those against the quota itself.
  */
 const computeAddedQuotaUsage = ({ added }: PeakDemand): ResourceAmounts =>
   new Map([
@@ -99,8 +99,8 @@ const checkResourceQuota = (
 };
 
 /**
- * Only `command: plan` lists all nodes and pods, because that list is large. In a real rollout, unschedulable pods end
- * the rollout before they get traffic.
+ * Nodes and pods are listed cluster-wide only for `command: plan`, because those lists are large. A real rollout can
+ * skip the capacity check, because unschedulable canary pods end the rollout before they get traffic.
  */
 const listNodeCapacityReads = ({ spec }: RuleContext): readonly ListRef[] =>
   spec.command === 'plan' ? [ALL_NODES, ALL_PODS] : [];

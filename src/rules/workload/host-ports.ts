@@ -84,8 +84,8 @@ const detectAntiAffinityScope = (cache: ObjectCache, target: Target): 'all' | 'f
 };
 
 /**
- * Too few nodes for a pod anti-affinity is only a warning, because such clusters often autoscale. Nothing is reported
- * if nodes cannot be listed.
+ * Warns if a required pod anti-affinity needs more nodes than the cluster has. This is not an error, because such
+ * clusters often add nodes automatically. Nothing is reported if nodes cannot be listed.
  */
 const checkAntiAffinityNodeCount = ({ cache, target, plan }: CheckContext, report: ReportFinding): void => {
   if (plan === null || !cache.lists.has(toCacheKey(ALL_NODES))) return;

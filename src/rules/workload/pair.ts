@@ -84,12 +84,13 @@ const checkRoutesAlreadyReachCanary = ({ cache, target }: CheckContext, report: 
 };
 
 /**
- * Checks a canary Deployment that the user maintains (`canary-deployment`). Problems that need no plan are detected
- * earlier, when `src/workloads` resolves the target.
+ * Checks a canary Deployment that the user maintains (`canary-deployment`). Problems that do not depend on the rollout
+ * plan are reported earlier, by the code in `src/workloads` that looks up the Deployment.
  */
 export const existingCanaryCheck = defineRule({
   name: 'pair',
-  // The workload's own RBAC permissions already include `list` on Services.
+  // This check lists Services without declaring an RBAC permission, because every rollout of the workload already needs
+  // `list` on Services.
   extraReads: ({ target }) => (target.pair === null ? [] : [createListRef(SERVICE, target.namespace)]),
   check: (context, report) => {
     if (context.target.pair === null) return;

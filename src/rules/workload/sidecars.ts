@@ -29,8 +29,8 @@ const normalizeTokenVolumeName = (value: unknown): unknown =>
   JSON.parse(JSON.stringify(value ?? null).replace(/\bkube-api-access-[a-z0-9]{5}\b/g, 'kube-api-access')) as unknown;
 
 /**
- * Defaults the lists that admission may create to empty, so that each added entry is reported by name instead of as a
- * new list.
+ * Fills in empty `volumes`, `volumeMounts` and `env` lists where a pod spec has none. An entry that an admission
+ * webhook adds is then reported by its name, instead of as a whole new list.
  */
 const withDefaultEmptyLists = (spec: UnknownRecord): UnknownRecord => {
   const withContainerLists = (containers: unknown) =>
@@ -171,7 +171,8 @@ export const sidecarsCheck = defineRule({
   check: (context, report) => {
     const comparison = buildPodComparison(context);
     if (comparison === null) return;
-    // Only `command: plan` names injected sidecars, because a sidecar that stable has too is harmless.
+    // Injected sidecars are listed only for `command: plan`, as information. A sidecar is harmless if stable has it
+    // too, and `checkSidecarMismatch` reports the others.
     if (context.spec.command === 'plan') reportInjectedSidecars(comparison, report);
     checkSidecarMismatch(comparison, report);
     checkCanaryOnlyMutations(comparison, report);

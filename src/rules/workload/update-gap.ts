@@ -30,7 +30,10 @@ type UpdateSettings = Pick<Deployment, 'strategy' | 'replicas'>;
 
 interface AvailabilityGap {
   readonly rule: RuleId;
-  /** The `allow` entry that accepts this strategy if the canary has all traffic during stable's update. */
+  /**
+   * The `allow` entry, such as `Recreate`, that accepts this update strategy. It applies only if the canary serves all
+   * traffic while stable is updated.
+   */
   readonly allow: string;
   /** Describes the problem, as the rest of a sentence that starts with the Deployment's name. */
   readonly problem: string;
@@ -58,7 +61,11 @@ const findAvailabilityGap = (update: UpdateSettings): AvailabilityGap | null => 
   };
 };
 
-/** Helm writes the strategy together with the pod template. Every other release writes the pod template alone. */
+/**
+ * Returns the strategy and replica count with which stable will be updated. A Helm release uses the chart's, because
+ * Helm writes them together with the pod template. Every other release writes only the pod template, so the live
+ * Deployment's settings apply.
+ */
 const getEffectiveUpdateSettings = ({ spec }: RuleContext, stable: Deployment): UpdateSettings =>
   spec.chart?.deployment === undefined ? stable : parseDeployment(spec.chart.deployment);
 
@@ -96,16 +103,17 @@ const explainOutage = (plan: Plan): string | null => {
 };
 
 /**
- * Downtime can be accepted only if the canary takes all traffic. Otherwise it is too small to take over, and the
- * rollout would halt when stable loses its pods.
+ * True if `allow: downtime` may be used, which requires that the canary is given all traffic before the promotion.
+ * Otherwise the canary is too small to take over, and the rollout would halt when stable loses its pods.
  */
 const canAcceptDowntime = (plan: Plan): boolean => plan.abilities.allTraffic && plan.promoteAt === 'all-traffic';
 
 type GapConsequence = Pick<Finding, 'allow'> & { readonly text: string; readonly advice?: string };
 
 /**
- * Setting `allow` on a finding suggests that entry to the user. An entry that may cost requests is therefore set only
- * if the workflow already has it.
+ * Describes the effect on users if stable has no ready pod during its update, and chooses the finding's `allow` entry.
+ * Reports suggest that entry to the user. An entry that could cause an outage is therefore set only if the workflow
+ * already lists it.
  */
 const assessGapConsequence = (plan: Plan, gap: AvailabilityGap, allow: readonly string[]): GapConsequence => {
   const allowedEntry = [gap.allow, gap.rule].find((entry) => isListedInAllowInput(entry, allow));
@@ -136,9 +144,10 @@ const assessGapConsequence = (plan: Plan, gap: AvailabilityGap, allow: readonly 
 };
 
 /**
- * With `route: replicas`, the canary's pods keep serving during stable's update, and at a weight of 50% or more they
- * are as many as stable's. A strategy without a surge does not qualify, because like Recreate it means that the two
- * versions must not run together.
+ * True if the canary's pods can serve the traffic while stable's pods are replaced. With `route: replicas` they keep
+ * serving during stable's update, and at a weight of 50% or more there are at least as many of them as of stable's. A
+ * strategy with `maxSurge: 0` does not qualify, because like Recreate it signals that the two versions must not run
+ * together.
  */
 const isCoveredByCanary = ({ abilities, steps }: Plan, update: UpdateSettings): boolean =>
   abilities.unit === 'pods' &&
@@ -154,7 +163,8 @@ export const checkUpdateAvailability = (context: CheckContext, report: ReportFin
   const where = formatObjectRef(getDeploymentRef(target, 'stable'));
   const fix = formatStrategyFixAdvice(context, stable, gap);
   if (plan === null) {
-    // Without a plan, only Recreate is certain to be an error, and only if `allow` does not name it.
+    // If pre-flight could not build a rollout plan, it is unknown whether the canary would serve during stable's
+    // update. Only the Recreate strategy is then certain to be an error, and only if `allow` does not accept it.
     const isCertain =
       usesRecreateStrategy(update) &&
       ![gap.allow, gap.rule, DOWNTIME_ALLOWANCE].some((entry) => isListedInAllowInput(entry, allow));

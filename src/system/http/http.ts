@@ -197,7 +197,8 @@ const describeRequestFailure = (
       'too-large',
     ];
   if (isCertificateErrorCode(code)) return [`the TLS certificate is not trusted (${code})`, 'certificate'];
-  // node-fetch puts the whole URL, including the query string, before the reason. That prefix is removed.
+  // node-fetch starts its error message with the whole URL, including the query string. That prefix is removed, which
+  // leaves only the reason for the failure.
   const message = error.message.replace(/^request to .* failed, reason: */s, '') || code || 'the connection failed';
   return CONNECTION_CLOSED_CODES.includes(code) ? [message, 'cut-off'] : [message];
 };

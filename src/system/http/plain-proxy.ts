@@ -17,7 +17,10 @@ export interface RawHttpResponse {
   readonly retryAfter: string | null;
 }
 
-/** node-fetch uses the same error type for a response that is too large. */
+/**
+ * The error `type` for a response that is too large. It matches node-fetch's, so that proxied and direct requests
+ * report this failure alike.
+ */
 const TOO_LARGE_ERROR_TYPE = 'max-size';
 
 /**

@@ -45,7 +45,7 @@ export const isBlockedHost = (hostname: string): boolean => {
 export const BLOCKED_ADDRESS_ERROR_CODE = 'ERR_REFUSED_ADDRESS';
 
 export class RefusedAddressError extends Error {
-  /** node-fetch wraps this error but keeps its code. */
+  /** The error is recognised by this code, which survives when node-fetch wraps the error in its own. */
   readonly code = BLOCKED_ADDRESS_ERROR_CODE;
   constructor(host: string) {
     super(`${host} is a link-local or cloud metadata address, which is blocked`);

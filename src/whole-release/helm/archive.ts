@@ -11,8 +11,8 @@ const TAR_HEADER_FIELDS = { name: [0, 100], size: [124, 136], type: [156, 157], 
 /** Helm rejects a chart that is larger than this when decompressed (`MaxDecompressedChartSize`). */
 const MAX_CHART_BYTES = 100 * 1024 * 1024;
 /**
- * Lock files are left out of the digest because `helm dependency update` writes a timestamp into them. The subcharts
- * themselves are in the archive.
+ * A chart's lock files are left out of its digest, because `helm dependency update` writes a timestamp into them. A
+ * changed dependency still changes the digest, because the subcharts are in the archive.
  */
 const LOCK_FILE = /\/(?:Chart|requirements)\.lock$/;
 

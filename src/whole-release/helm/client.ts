@@ -61,13 +61,14 @@ export const createHelmClient = (context: HelmContext): HelmClient => {
     if (!fetchedInputs.ok) return fetchedInputs;
     const result = await tools.withFolder((folder) => {
       const { chart, flags } = writeHelmInputs(folder, command.flags, fetchedInputs.value);
-      // `--dry-run` comes before the user's flags, so that none can take it as its value. They cannot override it
-      // either, because `parseHelmCommand` rejects `--dry-run`.
+      // `--dry-run` comes before the user's flags, so that none of those can consume it as its value and cause a real
+      // upgrade. The user cannot override it either, because `parseHelmCommand` rejects `--dry-run`.
       const words = ['upgrade', release, chart, '--dry-run=server', '--output=json', ...formatHelmFlags(flags)];
       return runHelm(context, folder, words);
     });
     if (result.kind === 'succeeded') return ok(parseHelmRelease(result.stdout));
-    // A dry run does not install the chart's `crds/`. The error is matched by its text because Helm has no code for it.
+    // A dry run does not install the chart's `crds/`, so a first install that uses those CRDs cannot be rendered yet.
+    // Helm has no code for this error, so it is matched by its text.
     if (isInstall && result.kind === 'failed' && result.error.includes('ensure CRDs are installed first'))
       return ok(null);
     return reportHelmFailure(context, result, 'render the chart');

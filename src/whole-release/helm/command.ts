@@ -6,7 +6,10 @@ import { type HelmFlag, omitHelmFlags, parseHelmArguments } from './flags.ts';
 import { splitShellWords } from './words.ts';
 
 export interface HelmCommand {
-  /** The arguments as the user wrote them. They identify the release, and are never passed to Helm in this form. */
+  /**
+   * The Helm arguments as the user wrote them. They go into the digest that identifies the release, and are never
+   * passed to Helm in this form.
+   */
   readonly args: readonly string[];
   readonly release: string;
   /** The chart reference. Null if the command names no chart, which is allowed for `command: rollback`. */
@@ -92,7 +95,10 @@ const checkHelmOperands = (operands: readonly string[], unset: readonly string[]
   return [buildHelmArgumentsFinding(message, 'Quote values that have spaces, and write each flag as `--flag=value`')];
 };
 
-/** `context` is the kubeconfig context that the action uses. */
+/**
+ * Parses the `helm` input into a Helm command, or returns findings if it is invalid. `context` is the kubeconfig
+ * context that the action uses.
+ */
 export const parseHelmCommand = (
   line: string,
   environment: EnvironmentVariables,

@@ -69,7 +69,7 @@ export const parseHelmArguments = (words: readonly string[]): Result<ParsedArgum
       flags.push({ name: flag.name, value });
     }
   }
-  // An empty variable leaves an empty argument, which a shell would drop.
+  // Empty operands are dropped. They come from variables that expand to nothing, which a shell would drop too.
   return ok({ flags, operands: operands.filter((operand) => operand !== '') });
 };
 

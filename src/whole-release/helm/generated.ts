@@ -73,8 +73,8 @@ const findDifferingDocuments = async (
 };
 
 /**
- * Annotations are ignored because many charts use a random annotation to restart their pods, and nothing else depends
- * on its value.
+ * Serialises an object without its annotations, to compare two renderings of a chart. Many charts use a random
+ * annotation to restart their pods, and nothing else depends on its value.
  */
 const serializeWithoutAnnotations = (object: KubeObject): string =>
   JSON.stringify(object, (key, value: unknown) => (key === 'annotations' ? undefined : value));
@@ -104,8 +104,8 @@ export const findDocumentsWithGeneratedValues = async (
 };
 
 /**
- * Substitutes the saved generated documents into a later rendering. Returns the same object if it already has their
- * content.
+ * Puts the saved documents that hold generated values, such as random passwords, into a later rendering of the chart.
+ * Returns `release` itself if it already has the same content.
  */
 export const withGeneratedDocuments = async (
   tools: Tools,
@@ -126,7 +126,10 @@ export const withGeneratedDocuments = async (
   return replacements.size === 0 ? release : mapReleaseDocuments(release, ({ text }) => replacements.get(text) ?? text);
 };
 
-/** Returns the Secret's document with each generated key set to its value in the live Secret. */
+/**
+ * Returns a Secret's rendered document, with each value that the chart generates at random replaced by the value in the
+ * live Secret.
+ */
 export const withLiveSecretValues = (
   document: GeneratedDocument,
   secret: KubeObject,

@@ -59,21 +59,23 @@ const fetchChartArchive = (context: HelmContext, chart: string): AsyncHelmResult
         ? ['pull', chart, destination, ...forwardFlags(DOWNLOAD_FLAGS)]
         : ['package', chart, destination];
     let result = await runHelm(context, folder, words);
-    // Dependencies are updated only after packaging fails. `helm upgrade --dependency-update` updates them only if one
-    // is missing, but `helm package` would always update them.
+    // Chart dependencies are updated only if packaging fails without that. This mimics `helm upgrade
+    // --dependency-update`, which updates them only if one is missing. With the same flag, `helm package` would always
+    // update them.
     if (result.kind === 'failed' && localEntry !== null && has('--dependency-update'))
       result = await runHelm(context, folder, [...words, '--dependency-update', ...forwardFlags(CREDENTIAL_FLAGS)]);
     const action = localEntry === null ? 'download the chart' : 'load the chart';
     if (result.kind !== 'succeeded') return reportHelmFailure(context, result, action);
-    // With `--verify`, Helm also saves the provenance file in this folder, so it is skipped.
+    // With `--verify`, Helm saves a `.prov` provenance file next to the chart archive. That file must not be mistaken
+    // for the archive.
     const archive = folder.readFile((name) => !name.endsWith('.prov') && !name.startsWith('secret-'));
     if (archive === null) return reportHelmFailure(context, { kind: 'failed', error: 'it wrote no archive' }, action);
     return ok(archive);
   });
 
 /**
- * Has Helm read the values by rendering a chart without objects, because only Helm knows its downloader plugins and
- * merge rules.
+ * Renders a chart without objects, so that Helm reads the user's values and prints them. The action does not read the
+ * values itself, because only Helm knows its downloader plugins and merge rules.
  */
 const renderEmptyChart = (context: HelmContext, flags: readonly HelmFlag[]): AsyncHelmResult<unknown> =>
   context.tools.withFolder(async (folder) => {
@@ -97,8 +99,8 @@ export const toYamlSafeJson = (content: unknown): string =>
 const fetchMergedValues = async (context: HelmContext): AsyncHelmResult<string | null> => {
   const flags = selectHelmFlags(context.command.flags, ['--values']);
   if (flags.length === 0) return ok(null);
-  // Values files are registered for masking as raw text first, because Helm's error may quote a file that is not valid
-  // YAML.
+  // The raw text of each values file is registered with the secret masker before Helm runs, because Helm's error may
+  // quote a file that is not valid YAML.
   for (const path of flags.flatMap(({ value }) => value?.split(',') ?? [])) {
     const localEntry = context.tools.readPath(path);
     if (localEntry?.kind === 'file') context.secrets.addValuesFile(Buffer.from(localEntry.content).toString());

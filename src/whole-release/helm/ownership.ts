@@ -58,8 +58,8 @@ export const buildServerSideApply = (ref: ObjectRef, object: KubeObject, isForce
 });
 
 /**
- * This annotation lists the fields that the action wrote, without their values. A later attempt removes the fields that
- * its chart no longer has.
+ * This annotation lists the fields that the action wrote to a chart's object, without their values. If the release is
+ * tried again with a changed chart, the list shows which fields must be removed.
  */
 export const WRITTEN_FIELDS_ANNOTATION = `${ANNOTATION_PREFIX}written-fields`;
 
@@ -92,7 +92,10 @@ export const buildWriteAsHelm = (
   return request && { ...request, manager: HELM_MANAGER };
 };
 
-/** Version bbafa646 of the action cleared the `managedFields` of the objects that it created before the canary. */
+/**
+ * True if the action created this object before a canary started. The action at commit bbafa646 cleared the
+ * `managedFields` of such objects.
+ */
 const wasCreatedBeforeCanary = (live: KubeObject): boolean =>
   getObjectAnnotation(live, CREATED_BY_ANNOTATION) !== undefined;
 
@@ -139,9 +142,10 @@ export const buildFieldHandOverPatch = (ref: ObjectRef, live: KubeObject): Write
 };
 
 /**
- * Selects the field conflicts that Helm will actually hit. Conflicts with the action are resolved by then.
- * `isMigrating` means that the release is moving from client-side to server-side apply, in which case Helm takes over
- * its own earlier fields.
+ * Selects the field conflicts that Helm's server-side apply will actually hit. Conflicts with the action's own field
+ * manager do not count, because that manager is removed before Helm runs. With `isMigrating`, the release is moving
+ * from client-side to server-side apply. Conflicts with Helm's own earlier fields then do not count either, because
+ * Helm takes those over.
  */
 export const selectRemainingFieldConflicts = (
   live: KubeObject,

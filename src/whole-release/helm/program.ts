@@ -32,7 +32,10 @@ const extractHelmError = (stderr: string): string => {
     .trim();
 };
 
-/** `words` has the subcommand and its operands first, followed by one argument for each flag. */
+/**
+ * Runs Helm with the release's namespace and the user's global flags. `words` must start with the subcommand and its
+ * operands, followed by one argument for each flag.
+ */
 export const runHelm = async (
   { command, namespace }: HelmContext,
   runner: Pick<PrivateFolder, 'run'>,
@@ -43,8 +46,8 @@ export const runHelm = async (
     `--namespace=${namespace}`,
     ...formatHelmFlags(selectHelmFlags(command.flags, HELM_GLOBAL_FLAGS)),
   ];
-  // Global flags go before the user's flags. If an unknown user flag takes a value, it can then consume only another
-  // user flag.
+  // Helm's global flags, such as `--namespace`, go before the user's flags. Otherwise an unknown user flag that takes a
+  // value could consume one of them as that value.
   const firstFlag = words.findIndex((word) => word.startsWith('-'));
   const args = words.toSpliced(firstFlag < 0 ? words.length : firstFlag, 0, ...globalFlags);
   const result = await runner.run('helm', args, options);

@@ -128,8 +128,8 @@ export const recoverPendingRevision = async (
 };
 
 /**
- * Recovers the Helm revision that stable's annotation names, and the rollback revision that `--atomic` may have started
- * after it.
+ * Marks the action's own Helm revision as failed if a killed run left it pending. An annotation on stable holds its
+ * number. The rollback revision that `--atomic` may have started after it is handled in the same way.
  */
 export const recoverOwnPendingRevision = async (
   application: Application,

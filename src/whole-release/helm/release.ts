@@ -7,7 +7,10 @@ export interface HelmRelease {
   readonly hooks: readonly UnknownRecord[];
   /** The user-supplied values that Helm stores with the revision. */
   readonly config: UnknownRecord;
-  /** The parts of the chart that Helm prints. They identify rollouts that version bbafa646 of the action started. */
+  /**
+   * The chart's metadata, values and files, as Helm prints them. The action at commit bbafa646 computed a release's
+   * digest from these, so they are needed to recognise a rollout that it started.
+   */
   readonly sources: UnknownRecord;
   readonly isServerSide: boolean;
 }
@@ -15,8 +18,8 @@ export interface HelmRelease {
 export const parseHelmRelease = (stdout: string): HelmRelease => {
   const { manifest, hooks, chart, config, apply_method } = asRecord(parseHelmJsonOutput(stdout));
   const { metadata, values, templates, files } = asRecord(chart);
-  // Only names and contents are kept, because Helm 4 adds each file's modification time, which differs between
-  // checkouts.
+  // Only the name and content of each chart file are kept. Helm 4 also prints the modification time, which would give
+  // each checkout of the same chart a different digest.
   const contents = [...asArray(templates), ...asArray(files)].map(asRecord).map(({ name, data }) => [name, data]);
   return {
     manifest: asString(manifest) ?? '',

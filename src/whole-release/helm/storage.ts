@@ -81,8 +81,9 @@ export const readStoredHelmRevision = async (
 };
 
 /**
- * Edits the release's JSON as text, because parsing it would round large numbers in the values. The first `status` and
- * `description` belong to `info`, which comes first.
+ * Builds the request that marks a stored Helm revision as failed. The revision's JSON is edited as text, because
+ * parsing it would round large numbers in the values. Replacing the first `status` and `description` is safe, because
+ * they belong to `info`, which comes first in the JSON.
  */
 export const buildMarkRevisionFailedRequest = (
   { ref, object, json }: StoredRevision,

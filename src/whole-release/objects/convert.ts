@@ -14,7 +14,7 @@ import { asRecord, isRecord, parseJson } from '../../util/shape.ts';
 import type { Result } from '../../util/units.ts';
 import { parseKubeObjects } from './documents.ts';
 
-/** Conversions are limited because each one starts a process. */
+/** The most YAML documents per manifest that are converted by kubectl or Helm. Each conversion starts a process. */
 const MAX_CONVERSIONS = 100;
 
 /**
@@ -31,8 +31,9 @@ const UNUSABLE_KUBECONFIG = JSON.stringify({
 });
 
 /**
- * kubectl and Helm stop at the end of the top-level YAML value and silently ignore the rest. A map that starts in the
- * first column ends only at a document marker or a directive. An indented map, or a map in braces, can end anywhere.
+ * True if kubectl and Helm are certain to read the whole YAML document. Both stop at the end of the top-level value and
+ * silently ignore the rest. Only a map that starts in the first column is safe, because it ends only at a document
+ * marker or a directive. An indented map, or a map in braces, can end anywhere.
  */
 const wouldToolsReadWholeDocument = (document: string): boolean => {
   const body = document.replace(/^---(?=\s)/, '');
@@ -84,7 +85,8 @@ const convertWithHelm: YamlConverter = async (folder, document) => {
   if (result.kind !== 'exited' || result.code !== 0) return null;
   const json = Buffer.from(/^json: "(.*)"/m.exec(result.stdout)?.[1] ?? '', 'base64').toString();
   const value = parseJson(json);
-  // `fromYaml` returns an error as a map whose only key is `Error`, and it rounds large integers.
+  // The result of Helm's `fromYaml` is discarded if it is an error, which comes as a map whose only key is `Error`. It
+  // is also discarded if it has a large integer, which `fromYaml` rounds.
   const isError = !isRecord(value) || Object.keys(asRecord(value)).join() === 'Error';
   return isError || hasUnsafeInteger(value) ? null : json;
 };
@@ -100,7 +102,10 @@ const canToolsConvertDocument = ({ kind, source }: ManifestParseError): boolean 
   source.text.length * estimateMaxAliasExpansion(source.text) <=
     MAX_MANIFEST_BYTES / MAX_CONVERSIONS + source.text.length;
 
-/** Stops at the first document that the tools cannot convert either, because the whole file then fails anyway. */
+/**
+ * Has kubectl or Helm convert each YAML document that the built-in parser rejects. Stops at the first document that
+ * they cannot convert either, because the whole file then fails anyway.
+ */
 export const convertRejectedDocuments = async (
   tools: Tools,
   text: string,

@@ -34,7 +34,10 @@ const findPatchMergeKey = ({ kind, path }: MergePosition): string | undefined =>
   return /ontainers$/.test(path.at(-2) ?? '') ? 'containerPort' : undefined;
 };
 
-/** A merge key can repeat, for example if one port is listed for both TCP and UDP, so duplicates get a suffix. */
+/**
+ * Indexes a list's items by their merge key. A key can repeat, for example if one port is listed for both TCP and UDP,
+ * so a repeated key gets a suffix and no item is lost.
+ */
 const indexListByMergeKey = (list: unknown, key: string | null): ReadonlyMap<string, unknown> => {
   const items = new Map<string, unknown>();
   for (const item of asArray(list)) {

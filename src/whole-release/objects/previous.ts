@@ -9,8 +9,8 @@ import { asRecord, parseJsonObject, toCanonicalJson, type UnknownRecord } from '
 import { getObjectAnnotation, withAddedAnnotations, withoutAnnotationKeys } from './apply.ts';
 
 /**
- * Both annotations have the form `DIGEST:DATA`. The unencrypted one is used for images, and if the credentials cannot
- * create the key's Secret.
+ * The two annotations that hold an object's previous version, both in the form `DIGEST:DATA`. The unencrypted one is
+ * used if only images are saved, or if the action may not create the Secret with the encryption key.
  */
 const PLAIN_PREVIOUS_ANNOTATION = `${ANNOTATION_PREFIX}previous`;
 const ENCRYPTED_PREVIOUS_ANNOTATION = `${ANNOTATION_PREFIX}previous-encrypted`;
@@ -50,8 +50,8 @@ export const wasChangedByRelease = (live: KubeObject, digest: string): boolean =
   findPreviousVersionAnnotation(live, digest) !== undefined;
 
 /**
- * Returns null if the release left no readable previous version. The annotation is trusted, because anyone who can edit
- * it can also edit the object.
+ * Reads the version that an object had before a release, from the object's annotation. Returns null if that release
+ * saved no readable version. The annotation is trusted, because anyone who can edit it can also edit the object.
  */
 export const readPreviousVersion = (live: KubeObject, { digest, key }: RecordKey): KubeObject | null => {
   const name = findPreviousVersionAnnotation(live, digest);
@@ -73,8 +73,8 @@ export const readPreviousVersion = (live: KubeObject, { digest, key }: RecordKey
 };
 
 /**
- * A Secret's previous version is never saved. If the same release writes an object again, the first saved version is
- * kept.
+ * Saves an object's previous version in an annotation, for `command: rollback`. A Secret's previous version is never
+ * saved. If the same release writes an object again, the first saved version is kept.
  */
 export const withPreviousVersionAnnotation = (
   next: KubeObject,

@@ -20,7 +20,10 @@ export const CONFIG_VERSION_ANNOTATION = `${ANNOTATION_PREFIX}config-version`;
 export const computePodTemplateDigest = (workload: KubeObject | null): string =>
   computeShortHash(toCanonicalJson(withoutRestartMarkers(getWorkloadPodTemplate(workload))));
 
-/** Returns null if stable has no release record, or has since been deployed by other means. */
+/**
+ * Reads the annotation on stable that lists the objects of the last release. Returns null if stable has no such
+ * annotation, or has since been deployed by other means.
+ */
 export const readReleaseRecord = (stable: KubeObject | null): ReleaseRecord | null => {
   const { data } = releaseRecordSchema.safeParse(
     parseJson(getObjectAnnotation(stable, RELEASE_RECORD_ANNOTATION) ?? ''),

@@ -50,8 +50,9 @@ export const hasKeepResourcePolicy = (object: KubeObject): boolean =>
   getObjectAnnotation(object, HELM_RESOURCE_POLICY_ANNOTATION)?.trim().toLowerCase() === 'keep';
 
 /**
- * True if Helm must not be allowed to delete this hook under its delete policy. Jobs and Pods are exempt from `keep`,
- * because they must be replaced to run again.
+ * True if Helm must not delete this hook under its delete policy, because the hook may own volumes or has
+ * `helm.sh/resource-policy: keep`. That annotation is ignored on Jobs and Pods, because they must be replaced to run
+ * again.
  */
 export const isHookProtectedFromDeletion = (hook: KubeObject): boolean =>
   mayOwnVolumeClaims(hook) || (hasKeepResourcePolicy(hook) && !isJobKind(hook) && hook.kind !== 'Pod');

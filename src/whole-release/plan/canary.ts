@@ -22,8 +22,8 @@ import type { ApplicationPlan } from './plan.ts';
 import type { PlanningContext } from './planning.ts';
 
 /**
- * Each of stable's containers that runs a released repository gets the new image. Images that only followers run are
- * left out.
+ * Selects the `image` entries that apply to stable. A container of stable gets a new image if it already runs that
+ * image's repository. An image whose repository only the `followers` workloads run is left out.
  */
 const selectImagesForStable = (
   { spec, stable }: PlanningContext,
@@ -47,8 +47,8 @@ const selectImagesForStable = (
 };
 
 /**
- * The pre-flight checks need the chart to know which version serves users during the promotion, and with which update
- * strategy.
+ * Adds the Helm chart's objects and Deployment to the spec. From these, the pre-flight checks determine which version
+ * serves users during the promotion, and which update strategy stable will use.
  */
 const buildSpecWithChart = (
   { application, namespace, spec }: PlanningContext,
@@ -126,14 +126,15 @@ export const overlayPlannedObjects = (cluster: Cluster, { items, plan }: Applica
     ...cluster,
     read: async (ref, signal) => {
       if (ref.kind !== 'ConfigMap' && ref.kind !== 'Secret') return cluster.read(ref, signal);
-      // The content of a Helm hook is unknown here, so it is reported as unreadable and its keys are not checked.
+      // The content of a ConfigMap or Secret that a Helm hook will create is unknown here. It is reported as
+      // unreadable, so that pre-flight does not check whether it has the keys that the pods reference.
       if (hooks.some((hook) => toCacheKey(hook) === toCacheKey(ref)))
         return { kind: 'forbidden', message: 'it is a Helm hook' };
       const value = findPlannedObject(ref);
       return value === undefined ? cluster.read(ref, signal) : { kind: 'ok', value };
     },
-    // Followers are listed with their new images, so that the pre-flight checks do not report them as staying on the
-    // old image.
+    // The workloads in `followers` are listed with their new images, so that the pre-flight checks do not report them
+    // as staying on the old image.
     list: async (ref, signal) => {
       const listResult = await cluster.list(ref, signal);
       if (listResult.kind !== 'ok' || plan.via !== 'followers') return listResult;
@@ -150,8 +151,8 @@ export const overlayPlannedObjects = (cluster: Cluster, { items, plan }: Applica
 };
 
 /**
- * These rules warn about changes that a release of only the pod template would miss. They do not apply to an
- * application release.
+ * These pre-flight rules warn about changes that are missed if only the pod template is released. They do not apply
+ * when a whole application is released from its manifests or Helm chart.
  */
 const TEMPLATE_ONLY_RULES: readonly RuleId[] = ['manifest-unreleased-fields', 'manifest-drops-fields', 'helm-managed'];
 
@@ -170,7 +171,8 @@ export const addApplicationToPreflight = (
   const { manifest, ...target } = rolloutPlan.target;
   const plannedApplication =
     plan.helm !== undefined && ownsRoute ? { ...plan, helm: { ...plan.helm, ownsRoute } } : plan;
-  // A rollback's target has no manifest hash, because a pod template without one is how a rollback is recognised.
+  // For `command: rollback`, the manifest hash is left out of the rollout's target, because `isRollbackRelease`
+  // recognises a rollback as a pod template without that hash.
   const version = manifest === undefined || spec.command === 'rollback' ? {} : { manifest };
   return {
     ...preflightResult,

@@ -67,8 +67,8 @@ const isLeftOverFromRollback = (namespace: string, installed: readonly KubeObjec
   !installed.some((object) => isSameKubeObject(namespace, object, live));
 
 /**
- * Reuses the generated values of a Secret left by a rolled-back release, because that release's database was
- * initialised with that password.
+ * Renders the chart for planning. If a rolled-back release left a Secret behind, its generated values are reused,
+ * because that release may have initialised a database with the generated password.
  */
 const renderChartForPlan = async (
   { application, namespace, signal }: PlanningContext,
@@ -95,8 +95,8 @@ const renderChartForPlan = async (
 };
 
 /**
- * The values count as content because Helm stores them, and a later `--reuse-values` may need one that no template
- * reads yet.
+ * Serialises a Helm release's manifests, hooks and values, to detect whether an upgrade changes anything. The values
+ * are included because Helm stores them, and a later `--reuse-values` may need one that no template reads yet.
  */
 const serializeReleaseContent = (release: HelmRelease | undefined): string =>
   toCanonicalJson([release?.manifest, release?.hooks.map(({ manifest }) => manifest), release?.config]);
@@ -122,7 +122,9 @@ export const readDesiredHelmRelease = async (
       : await renderChartForPlan(planning, helm, latestRevision === undefined, installed);
   if (!source.ok) return source;
 
-  // The rollback that `--atomic` triggers runs the deployed revision's hooks, and only `--no-hooks` prevents that.
+  // If an upgrade with `--atomic` fails, Helm runs the deployed revision's rollback hooks, and first deletes their
+  // existing objects. Only `--no-hooks` prevents that, so the action runs the chart's hooks itself if a rollback hook
+  // may hold data.
   const mayLoseHook =
     helm.command.has(...ROLLBACK_ON_FAILURE_FLAGS) &&
     currentRevision.value?.rollbackHooks.some(isHookRetainedOnRollback);

@@ -73,8 +73,9 @@ const toPlannedMigration = (
   const ttl = isJobKind(ref) ? asCount(asRecord(object['spec'])['ttlSecondsAfterFinished']) : null;
   return {
     ...{ ref, index, when, deleteOn, replaces },
-    // Helm runs a hook for each event of each upgrade, so a hook is tagged with the rollout id. A named Job is tagged
-    // with the release digest, so that it is not repeated once it has completed.
+    // `mark` decides whether a migration has already run. A Helm hook must run for each event of each upgrade, so its
+    // mark is the rollout id and the phase. Any other migration Job has the release digest, so that it is not repeated
+    // once it has completed for this release.
     mark: origin === 'hook' ? `${rolloutId}-${when}` : digest,
     ...(ttl !== null && { ttl }),
     ...(origin === 'hook' && helm?.ok && { isHook: true, timeoutMs: helm.value.command.timeoutMs }),
@@ -156,7 +157,8 @@ export const compareWithCluster = async (
     }),
     ...permissionsForUnreadable,
   ];
-  // A Role cannot grant cluster-scoped kinds, so a missing permission for those is reported by the request that fails.
+  // Permissions for cluster-scoped kinds are not checked in advance, because a Role cannot grant them. If one is
+  // missing, the request that needs it reports the error.
   const permissions = mergePermissions(neededPermissions.filter((permission) => permission.namespace !== ''));
   const rbacFindings = await checkRbacPermissions(application.cluster, permissions, namespace, signal);
   const readErrors = readResult.problems.filter(

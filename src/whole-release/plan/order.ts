@@ -55,8 +55,8 @@ const workloadRunsAppImage = ({ main }: OrderingInput, workload: KubeObject): bo
   ).length > 0;
 
 /**
- * Only the first container counts as the app, because init containers and sidecars are shared with databases and other
- * apps.
+ * Creates a predicate that is true for the first container of the main Deployment, which is taken to be the app. Init
+ * containers and sidecars do not identify the app, because databases and other apps use the same images.
  */
 const createAppContainerMatcher =
   (main: KubeObject | null) =>
@@ -64,8 +64,9 @@ const createAppContainerMatcher =
     container === asRecord([getWorkloadPodSpec(main)['containers']].flat()[0])['name'];
 
 /**
- * The canary also needs a new backend such as Redis, which is recognised as a workload behind a Service that does not
- * run the app's image.
+ * True if a new object must be created before the canary starts. Besides config and other prerequisites, that includes
+ * a new backend such as Redis. A workload counts as a backend if a Service selects it and it does not run the app's
+ * image.
  */
 const isNeededBeforeCanary = (ordering: OrderingInput, { ref, next }: PlannedObject): boolean => {
   if (ref.apiVersion === 'v1' && ref.kind === 'Service') return !serviceSelectsWorkload(next, ordering.main);
@@ -91,7 +92,8 @@ export const orderApplicationChanges = (
   ordering: OrderingInput,
 ): { readonly changes: readonly ApplicationChange[]; readonly copies: readonly ConfigCopy[] } => {
   const { items, main, stable, isLeftOver, namespace, migrations, rolloutId } = ordering;
-  // An object left by a rolled-back release is treated as new again, unless stable reads it.
+  // New objects that the canary needs are applied before it starts. An object that a rolled-back release left behind
+  // counts as new, unless it is a ConfigMap or Secret that stable reads.
   const earlyItems = items.filter(
     (item) =>
       (item.live === null || (isLeftOver(item.live) && !workloadReadsConfig(stable, item))) &&

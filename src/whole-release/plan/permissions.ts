@@ -42,8 +42,9 @@ const LIST_CLAIMS_PERMISSION: Permission = {
 };
 
 /**
- * Helm cannot render a chart without access to its Secrets. Until then the chart's kinds are unknown, so the first
- * suggested Role covers these common ones.
+ * The kinds that charts commonly contain. Helm cannot render a chart until it may read the Secrets with its release
+ * history, so the chart's real kinds are unknown at first. The first Role that the action suggests covers these kinds
+ * instead.
  */
 const COMMON_CHART_KINDS: readonly NamespacedKind[] = [
   ...PRUNED_KINDS,
@@ -81,8 +82,8 @@ const listFollowerPermissions = (text: string | null): readonly Permission[] => 
 };
 
 /**
- * Lists, by kind, the permissions that any release of the application may need. Unlike the plan, this works without
- * access to the cluster's objects.
+ * Lists, by kind, the RBAC permissions that any release of the application may need. Unlike `listPlanPermissions`, this
+ * works without access to the cluster's objects.
  */
 export const listApplicationPermissions = async (planning: PlanningContext): Promise<readonly Permission[]> => {
   const { application, namespace } = planning;

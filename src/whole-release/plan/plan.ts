@@ -213,7 +213,8 @@ export const toPlanWithoutCanary = (plan: PlannedApplication, deployment: string
     copies: migrations.length === 0 ? [] : plan.copies,
   };
   if (writesBeforeUpgrade || plan.helm === undefined) return directPlan;
-  // Only Helm writes objects in this case, so it may generate the random values itself.
+  // No object is written before `helm upgrade` in this case. Helm may therefore generate the chart's random values
+  // itself, instead of reusing those from planning.
   const { hasGenerated: _hasGenerated, ...helm } = plan.helm;
   return { ...directPlan, helm };
 };

@@ -64,8 +64,8 @@ const buildPruneKeepsFinding = (reason: string, refs: readonly ObjectRef[]): Fin
   );
 
 /**
- * Finds the objects to prune in the release's namespace. Kinds in the manifests that kubectl would not prune are also
- * listed, so that leftovers get a warning.
+ * Finds the objects to prune in the release's namespace. The search also covers kinds that are in the manifests but
+ * that kubectl would not prune. Obsolete objects of those kinds are kept, and reported in a warning.
  */
 export const planPruning = async (
   { application, namespace, signal }: PlanningContext,

@@ -39,8 +39,8 @@ import {
 } from './task.ts';
 
 /**
- * Deletes a copy only if its metadata shows that the action created it for this rollout, because the saved state is not
- * trusted.
+ * Deletes the canary's copy of a ConfigMap or Secret, but only if its metadata shows that the action created it for
+ * this rollout. The name comes from the saved state, which is not trusted to choose objects for deletion.
  */
 export const buildDeleteCopyTask = (context: TaskContext, ref: ObjectRef): Task => {
   const isCopyOfThisRollout = (live: KubeObject): boolean =>
@@ -65,7 +65,8 @@ const pickConfigContent = ({ data, binaryData, stringData, type }: KubeObject): 
 });
 
 /**
- * With `apply`, the config copy also stores the original's manifest, so that a job without the files can promote it.
+ * Creates the canary's copy of a changed ConfigMap or Secret. With `apply`, the copy also stores the new manifest in an
+ * annotation, so that a workflow job without the manifest files can apply it at promotion.
  */
 export const buildCreateConfigCopyTask = (context: TaskContext, { kind, name, copy }: ConfigCopy): Task => {
   const original = buildConfigRef(context, kind, name);

@@ -34,8 +34,8 @@ export const VOLUME_CLAIM: ResourceKind = {
 const MAX_OWNER_DEPTH = 4;
 
 /**
- * Returns null if an owner cannot be read. Pod owners are skipped, because a pod owns only the claims of its ephemeral
- * volumes.
+ * True if the object with this `uid` owns `object`, directly or through other owners. Returns null if an owner cannot
+ * be read. Owners that are Pods are skipped, because a pod owns only the claims of its ephemeral volumes.
  */
 const isTransitivelyOwnedBy = async (
   cluster: Cluster,
@@ -63,7 +63,10 @@ const isTransitivelyOwnedBy = async (
   return false;
 };
 
-/** Returns null if the PersistentVolumeClaims or their owners cannot be read. */
+/**
+ * True if the object owns a PersistentVolumeClaim, directly or indirectly. Returns null if the claims or their owners
+ * cannot be read.
+ */
 const ownsVolumeClaim = async (cluster: Cluster, { metadata }: KubeObject): Promise<boolean | null> => {
   const claims = await cluster.list(createListRef(VOLUME_CLAIM, metadata.namespace ?? ''), createApiTimeoutSignal());
   if (claims.kind !== 'ok') return null;
@@ -103,13 +106,16 @@ export interface DeleteOptions {
   /** The first word of the log line, such as `Deleted` or `Pruned`. */
   readonly verb: string;
   /**
-   * True for the action's own copy of a ConfigMap or Secret. The data checks are skipped, because its content is in the
-   * release's files.
+   * True for the action's own copy of a ConfigMap or Secret. Such a copy is deleted without checking whether it may
+   * hold user data, because its content is also in the release's files.
    */
   readonly isOwnCopy?: true;
 }
 
-/** If the object must be kept, the task succeeds with a note instead of failing. */
+/**
+ * Deletes an object unless it may hold data or is still running. If the object must be kept, the task succeeds with a
+ * note instead of failing.
+ */
 export const deleteObjectIfSafe = (
   context: TaskContext,
   { ref, shouldDelete, verb, isOwnCopy }: DeleteOptions,

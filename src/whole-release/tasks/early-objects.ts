@@ -42,7 +42,10 @@ const MAX_LISTED_NAMES = 5;
  * field names can exceed that.
  */
 const MAX_FIELDS_LENGTH = 64 * 1024;
-/** The suggested delete command is limited because it is saved with the rollout, whose texts may not exceed 16 KiB. */
+/**
+ * The most objects that the suggested `kubectl delete` command names. The command is saved in the rollout's state,
+ * where a text may not exceed 16 KiB.
+ */
 const MAX_OBJECTS_IN_COMMAND = 50;
 
 /** Adds the metadata that makes Helm or kubectl treat the object as its own. */
@@ -52,7 +55,8 @@ export const withReleaseOwnership = ({ plan: { helm, via }, stable }: TaskContex
 };
 
 /**
- * The `created-by` annotation is part of the applied configuration, so that the team's own `kubectl apply` removes it.
+ * Writes a new object as `kubectl apply` would. The action's `created-by` annotation is included in the last-applied
+ * configuration, so that a later `kubectl apply` of the team's own manifest removes it.
  */
 const writeObjectLikeKubectl = (
   context: TaskContext,
@@ -71,8 +75,8 @@ const writeObjectLikeKubectl = (
 };
 
 /**
- * The `created-by` annotation is written in a separate patch, so that Helm does not own it and a failed upgrade does
- * not remove it.
+ * Writes a new object as Helm would. The action's `created-by` annotation is added in a separate patch, so that Helm
+ * does not own the annotation and a failed upgrade does not remove it.
  */
 const writeObjectLikeHelm = async (
   context: TaskContext,
@@ -98,7 +102,10 @@ const writeObjectLikeHelm = async (
   });
 };
 
-/** If a rolled-back release left the object behind, the change is an update that adopts it. */
+/**
+ * Creates an object that the canary needs before it starts. If a rolled-back release left the object behind, it is
+ * updated and adopted instead.
+ */
 export const buildCreateBeforeCanaryTask = (context: TaskContext, change: ApplicationChange): Task => {
   const { ref, action } = change;
   const logLine = `${action === 'update' ? 'Adopted' : 'Created'} ${formatObjectName(ref)}`;

@@ -24,7 +24,10 @@ import {
 const handFieldsOverToHelm = (context: TaskContext, ref: ObjectRef): Promise<TaskResult> =>
   writeWithConflictRetry(context, ref, (live) => live && buildFieldHandOverPatch(ref, live));
 
-/** Helm 4 fails on a field that another manager set last, even if the original value was restored. */
+/**
+ * Removes the action from an object's field managers. Otherwise Helm 4 would hit a conflict on any field that the
+ * action set last, even if the original value was restored.
+ */
 export const buildFieldHandOverTask = (context: TaskContext, ref: ObjectRef, step: string): Task => ({
   key: buildTaskKey(`disown-${step}`, ref),
   title: `remove the field manager ${OWN_FIELD_MANAGER} from ${formatObjectName(ref)}`,

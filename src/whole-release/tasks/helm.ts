@@ -52,8 +52,8 @@ const isStableUpdated = (context: TaskContext, stable: KubeObject | null): boole
   stableRunsAnalysedImages(context, stable);
 
 /**
- * Helm's exit code does not show which version stable runs, so stable is read. `--atomic` may have restored it, or
- * `--wait` may have failed on a worker.
+ * Reads stable after a failed Helm command, to find out which version it runs. Helm's exit code does not show that:
+ * `--atomic` may have restored the old version, or `--wait` may have failed on a worker after stable was updated.
  */
 const classifyHelmFailure = async (context: TaskContext, text: string): Promise<TaskResult> => {
   const stable = await readLiveObject(context, context.stable);
@@ -132,8 +132,8 @@ const annotateStableAndRunHelm = async (
 };
 
 /**
- * Helm deletes an existing hook before recreating it, even if it is marked `keep`. Returns the reason to skip the
- * rollback hooks, or null if they can run.
+ * Returns the reason to skip Helm's rollback hooks, or null if they can run. Helm deletes a hook's existing object
+ * before recreating it, even with `helm.sh/resource-policy: keep`, which could lose data or stop a running Job.
  */
 const explainSkippedHooks = async (context: TaskContext, hooks: readonly LiveObject[]): Promise<string | null> => {
   for (const { ref, live } of hooks) {
@@ -154,8 +154,9 @@ interface HelmRollbackOptions {
 }
 
 /**
- * Helm 3 fails on an object that exists but is not in the latest revision. The failed rollback creates a revision that
- * has the object, so a second attempt can succeed.
+ * Runs `helm rollback`, with a second attempt for one Helm 3 failure. Helm 3 fails if an object to restore exists in
+ * the cluster but is not in the latest revision. The failed rollback creates a revision that has the object, so the
+ * second attempt can succeed.
  */
 const runHelmRollbackWithRetry = async (
   context: TaskContext,
@@ -204,7 +205,10 @@ const rollBackHelmRelease = async (
   );
 };
 
-/** Returns null if Helm's own rendering already has the values that the chart generated during planning. */
+/**
+ * Renders the chart with the random values, such as passwords, that it generated during planning. Returns null if no
+ * substitution is needed, because Helm's own rendering already has those values.
+ */
 const renderWithGeneratedValues = async (
   context: TaskContext,
   helm: HelmClient,
@@ -242,8 +246,8 @@ const upgradeHelmRelease = async (
     });
   if (!helm.command.has(...ROLLBACK_ON_FAILURE_FLAGS)) return invokeHelmUpgrade();
 
-  // Helm's automatic rollback would delete the objects that this upgrade adopts, along with any data that the canary
-  // wrote to them.
+  // Existing objects that this upgrade adopts get a temporary `keep` resource policy. If the upgrade fails, Helm's
+  // automatic rollback would otherwise delete them, along with any data that the canary wrote to them.
   const lastLive = history.findLast(({ wasLive }) => wasLive);
   const installed = await loadRevisionContent(context, helm, lastLive?.number);
   if (!installed.ok) return installed.problem;
@@ -271,7 +275,8 @@ const deployPlannedRevision = async (context: TaskContext, helmPlan: HelmPlan): 
   const history = await loadHelmHistory(helm);
   if (!history.ok) return history.problem;
   const latest = history.value.at(-1);
-  // The history is checked too, because `waitForEarlierHelmRun` cannot read revisions stored by Helm's SQL driver.
+  // `helm history` is also checked for a completed earlier run, because `waitForEarlierHelmRun` reads Helm's storage
+  // directly and cannot see revisions that the SQL driver stores.
   if (
     latest !== undefined &&
     latest.number > helmPlan.revision &&
@@ -343,7 +348,8 @@ const revertHelmUpgrade = async (context: TaskContext, helmPlan: HelmPlan): Prom
   if (!isRevisionStartedByThisAction(stable, latest)) return TASK_DONE;
   if (latest.status === 'deployed' && latest.restores === target.number) return TASK_DONE;
 
-  // Only objects that the upgrade itself created may be deleted, such as a new worker of the failed version.
+  // The Helm rollback may delete only the objects that the upgrade itself created, such as a new worker of the failed
+  // version.
   const createdChanges = context.plan.changes.filter(({ action, when }) => action === 'create' && when !== 'before');
   const shouldKeepObject = (ref: ObjectRef): boolean =>
     !createdChanges.some((change) => toCacheKey(change.ref) === toCacheKey(ref));
@@ -351,8 +357,8 @@ const revertHelmUpgrade = async (context: TaskContext, helmPlan: HelmPlan): Prom
 };
 
 /**
- * Rolls back this rollout's Helm upgrade, unless Helm has already done so. A failure becomes a note, so that stable is
- * still restored.
+ * Rolls back this rollout's Helm upgrade, unless Helm has already done so. If the rollback fails, the task only adds a
+ * note to the report, so that the rollout goes on to restore stable.
  */
 export const buildHelmRevertTask = (context: TaskContext, helmPlan: HelmPlan): Task => ({
   key: 'helm-revert',

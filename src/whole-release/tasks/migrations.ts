@@ -41,8 +41,8 @@ const MIGRATION_ANNOTATION = `${ANNOTATION_PREFIX}migration`;
  */
 const READS_COPIES_ANNOTATION = `${ANNOTATION_PREFIX}reads-copies`;
 /**
- * A Job that has just ended is not replaced for this long. It may belong to another service's run, which polls every
- * second and needs to read its result.
+ * A migration Job that has just ended is not replaced for this long. Another service's release may have started a Job
+ * with the same name, and that release polls only once a second for the result.
  */
 const RESULT_READ_GRACE_MS: Ms = 5_000;
 
@@ -75,8 +75,9 @@ const buildMigrationManifest = (
 };
 
 /**
- * Helm 4 applies a hook such as a CRD in place, and would fail on fields owned by another manager, so such hooks are
- * written as Helm.
+ * Builds the request that creates or updates a migration or hook. A hook that is not a Job or Pod, such as a CRD, is
+ * written under Helm's field manager. Helm 4 later applies such a hook in place, and would fail on fields that another
+ * manager owns.
  */
 const buildMigrationWriteRequest = (
   context: TaskContext,
@@ -140,7 +141,8 @@ const startMigration = async (
   const waitForEarlierDeletion = (): TaskResult =>
     waitOrTimeOut(migration.timeoutMs ?? context.readyMs, elapsedMs, `the deletion of the earlier ${name}`);
 
-  // An earlier object with the migration's name may have to be waited for, or kept.
+  // An object with the migration's name may exist from an earlier release. It may have to finish first, or be kept
+  // because it holds data.
   const earlier = await readLiveObject(context, ref);
   if (!earlier.ok) return earlier.problem;
   const earlierObject = earlier.value;
@@ -158,7 +160,8 @@ const startMigration = async (
     }
   }
 
-  // The manifest is loaded first, so that nothing is deleted that this job cannot create again.
+  // The migration's manifest is loaded before the earlier object is deleted. A workflow job that lacks the manifest
+  // then fails without deleting an object that it cannot recreate.
   const source = await loadReleaseSource(context);
   if (!source.ok) return source.problem;
   const sourceMigration = source.value.migrations[index];
@@ -270,8 +273,8 @@ export const listMigrationTasks = (context: TaskContext, migration: PlannedMigra
 };
 
 /**
- * Applies a migration's delete policy and restores its TTL. The state is saved first, so that a later run does not
- * mistake the deleted Job for a lost one.
+ * Applies a migration's delete policy and restores its `ttlSecondsAfterFinished`. The rollout's state is saved first,
+ * so that a later run knows the Job's result and does not report the deleted Job as lost.
  */
 export const buildMigrationCleanupTask = (
   context: TaskContext,
@@ -281,7 +284,8 @@ export const buildMigrationCleanupTask = (
 ): Task => {
   const { ref, ttl } = migration;
   const shouldDeleteMigration = async (live: KubeObject): Promise<boolean> => {
-    // Helm never deletes a CRD because of a hook policy (pkg/action/hooks.go), so keeping one needs no note.
+    // A CRD hook is kept without a note to the user, because Helm's hook delete policies never delete a CRD either
+    // (pkg/action/hooks.go).
     if (!belongsToMigration(live, migration) || ref.kind === 'CustomResourceDefinition') return false;
     const run = await readMigrationRunState(context.application, live);
     const readsCopies = getObjectAnnotation(live, READS_COPIES_ANNOTATION) !== undefined;
@@ -304,7 +308,8 @@ export const buildMigrationCleanupTask = (
         shouldDelete: shouldDeleteMigration,
         verb: 'Deleted',
       });
-      // The clean-up step repeats this task, and reports an object that could not be deleted.
+      // A note that the migration could not be deleted is dropped here, because the clean-up step repeats this task and
+      // reports it then.
       if (deleteResult.kind === 'done' && step !== 'clean-up' && ttl === undefined) return TASK_DONE;
       if (deleteResult !== TASK_DONE || ttl === undefined) return deleteResult;
       return writeWithConflictRetry(context, ref, buildRestoreTtlRequest);

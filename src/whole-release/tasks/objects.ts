@@ -33,8 +33,9 @@ import {
 } from './task.ts';
 
 /**
- * Loads a function that returns the desired object, from the release's files or, for a rollback, from the live object's
- * saved previous version. That function returns null if the object should stay unchanged.
+ * Returns a function that maps a live object to its desired content, or to null if it should stay unchanged. The
+ * content comes from the release's files. For a rollback, it comes from the previous version that is saved in the live
+ * object's annotation.
  */
 export const loadDesiredObjectGetter = async (
   context: TaskContext,
@@ -52,8 +53,9 @@ export const loadDesiredObjectGetter = async (
 };
 
 /**
- * If an object has no last-applied configuration, its live state is saved as the previous version. Stable is an
- * exception, because its pod template is already new, and its ReplicaSet has the old one.
+ * Builds the request that applies an object and saves its previous version for `command: rollback`. That version is the
+ * last-applied configuration, or the live object if there is none. Stable's live object is never saved, because its pod
+ * template is already the new one, and its ReplicaSet has the old one.
  */
 export const buildApplyRequest = (
   { plan, stable }: TaskContext,
@@ -93,8 +95,8 @@ const pruneObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskRe
   const selector = spec?.prune ?? null;
   if (selector === null || (await findMatchingReleaseSource(context)) === null)
     return createTaskFailure('release-incomplete', describeMissingFiles(context));
-  // The object may have changed owners since the plan, so the API server evaluates the `prune` selector again. Its
-  // labels must be unchanged at the time of the delete.
+  // The object's labels may have changed since planning, so the API server evaluates the `prune` selector again. The
+  // object is deleted only if it still has the labels that this query returned.
   const listResult = await cluster.list(
     { ...createListRef(ref, ref.namespace, selector), fieldSelector: `metadata.name=${ref.name}` },
     createApiTimeoutSignal(),

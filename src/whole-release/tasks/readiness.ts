@@ -48,8 +48,8 @@ export const buildAwaitReadyTask = (context: TaskContext, ref: ObjectRef, code: 
     const pods = (podList.kind === 'ok' ? podList.value : []).filter(
       (pod) => pod.metadata.deletionTimestamp === undefined,
     );
-    // Only pods of the new version count, and only after a grace period. Old pods may be failing too, and a
-    // dependency may have just been created.
+    // A pod that cannot start fails the task only if it runs the new images, because old pods may be failing too. It
+    // also gets a grace period, because a service that it depends on may have just been created.
     const permanentFailure =
       elapsedMs < STARTUP_GRACE_MS ? null : findPermanentStartFailure(pods.filter(runsCurrentImages));
     const podProblem = permanentFailure ?? describeWhyPodIsPending(pods);

@@ -34,7 +34,10 @@ export const findMatchingHelmClient = ({ application, stable, plan }: ReleaseCon
   return helm?.ok && helm.value.command.release === plan.helm?.release ? helm.value : null;
 };
 
-/** Returns null if this job does not have the same chart or manifests as the planned release. */
+/**
+ * Loads this workflow job's chart or manifests. Returns null if they are not the same as those from which the release
+ * was planned.
+ */
 export const findMatchingReleaseSource = async ({
   application,
   plan,
@@ -68,7 +71,10 @@ const parseGeneratedValuesSecret = (secret: KubeObject): readonly GeneratedDocum
   }
 };
 
-/** A job that took over before the Secret was created renders the chart again to find the generated values. */
+/**
+ * Saves the chart's generated values, such as random passwords, in a Secret. If this workflow job took over the rollout
+ * before that Secret was created, it renders the chart again to find those values.
+ */
 export const buildSaveGeneratedValuesTask = (context: TaskContext): Task => {
   const { application, stable, rolloutId } = context;
   const ref = buildGeneratedValuesSecretRef(context);

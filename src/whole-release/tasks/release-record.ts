@@ -1,18 +1,25 @@
-// The task that writes the release record on stable. See objects/record.ts.
+// The task that writes the release record, an annotation on stable that lists the objects of the release. See
+// objects/record.ts.
 
 import type { ApplicationChange, ReleaseRecord } from '../../model/application.ts';
 import { buildMergePatchRequest, withAddedAnnotations } from '../objects/apply.ts';
 import { computePodTemplateDigest, RELEASE_RECORD_ANNOTATION, readReleaseRecord } from '../objects/record.ts';
 import { buildTaskKey, type Task, type TaskContext, writeWithConflictRetry } from './task.ts';
 
-/** An object that an earlier attempt left behind is recorded as created, because it is just as new to stable. */
+/**
+ * Converts a change to its entry in stable's release record annotation. An object that a rolled-back release left
+ * behind is recorded as created, not as updated, because stable's version never had it.
+ */
 const toRecordedChange = ({ ref, action, when }: ApplicationChange): ReleaseRecord['changes'][number] => ({
   ref,
   action: when === 'before' ? 'create' : action,
   when,
 });
 
-/** A repeated run of the same release has fewer changes, so the record keeps the changes of the first run. */
+/**
+ * Writes the annotation on stable that lists the release's changes. If the same release is run again, the first run's
+ * changes stay listed, because the second run finds them already applied and no longer plans them.
+ */
 export const buildWriteReleaseRecordTask = (context: TaskContext, isComplete: boolean): Task => ({
   key: isComplete ? 'complete' : 'record',
   run: () =>

@@ -24,7 +24,10 @@ import {
 const buildRollbackKeyRef = ({ namespace, name }: ObjectRef): ObjectRef =>
   createObjectRef(SECRET, namespace, truncateNameWithHash(`${name}-rollback-key`, 253));
 
-/** The result's value is null if the key does not exist, or if the credentials may not read it. */
+/**
+ * Reads the key that encrypts the saved previous versions of an application's objects. The result's value is null if
+ * the key's Secret is missing or invalid, or if RBAC forbids reading it.
+ */
 export const readRollbackKey = async (cluster: Cluster, stable: ObjectRef): Promise<CallResult<Uint8Array | null>> => {
   const result = await cluster.read(buildRollbackKeyRef(stable), createApiTimeoutSignal());
   if (result.kind === 'missing' || result.kind === 'forbidden') return { kind: 'ok', value: null };
@@ -35,7 +38,10 @@ export const readRollbackKey = async (cluster: Cluster, stable: ObjectRef): Prom
   return { kind: 'ok', value: isValidKey ? key : null };
 };
 
-/** Reads the rollback key for a task. Only a release with `apply` uses one, so the value is null for any other. */
+/**
+ * Reads the key that encrypts the saved previous versions of objects, for use in a task. Only a release with `apply`
+ * has such a key, so the value is null for any other.
+ */
 export const loadRollbackKey = async (context: TaskContext): Promise<TaskInput<Uint8Array | null>> => {
   if (context.plan.via !== 'apply') return ok(null);
   const key = await readRollbackKey(context.application.cluster, context.stable);
@@ -54,7 +60,10 @@ const createRollbackKeyIfMissing = async (context: TaskContext): Promise<TaskRes
   );
 };
 
-/** Stable owns the rollback key's Secret, so that the Secret is deleted with the Deployment. */
+/**
+ * Builds the Secret with the key that encrypts the saved previous versions of objects. Stable owns the Secret, so that
+ * it is deleted with the Deployment.
+ */
 const buildRollbackKeySecret = (
   { name, namespace }: ObjectRef,
   { apiVersion, kind, metadata }: KubeObject,
@@ -71,8 +80,9 @@ const buildRollbackKeySecret = (
 });
 
 /**
- * A release continues without the rollback key if it cannot be created, because earlier versions of the action needed
- * no permission for it.
+ * Creates the Secret with the key that encrypts the saved previous versions of objects. If that fails, the release
+ * continues and saves them unencrypted, because a Role written for an earlier version of the action may lack the
+ * permission.
  */
 export const buildCreateRollbackKeyTask = (context: TaskContext): Task => {
   const changesConfig = context.plan.changes.some(

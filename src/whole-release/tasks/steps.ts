@@ -64,13 +64,17 @@ const listWorkloadsToAwait = (changes: readonly ApplicationChange[]): readonly O
   return [...new Map(refs.map((ref) => [buildTaskKey('', ref), ref])).values()];
 };
 
-/** Lists the tasks that hand the chart objects written by the rollout back to Helm. */
+/**
+ * Lists the tasks that remove the action's field manager from the chart's objects that the rollout wrote, so that Helm
+ * hits no field conflicts on them.
+ */
 const listFieldHandOverTasks = (context: TaskContext, step: string): readonly Task[] => {
   if (context.plan.helm === undefined) return [];
   const target = context.rollout?.target;
   const refs = [context.stable];
   if (step === 'promote') refs.push(...listChangesInPhases(context, 'before').map(({ ref }) => ref));
-  // A route is handed over only if the chart owns it. The weights on any other route still belong to this rollout.
+  // The action's field manager is removed from a route only if the route is part of the chart. On any other route, this
+  // rollout still manages the weights.
   if (context.plan.helm.ownsRoute) {
     const scalers = [target?.autoscaler, target?.hpa].flatMap((scaler) => scaler?.ref ?? []);
     refs.push(...(target?.routes ?? []), ...scalers);

@@ -16,8 +16,8 @@ import { listSelectorKeys, toLabelSelectorQuery } from './read/selectors.ts';
 import type { Deployment } from './read/shape.ts';
 
 /**
- * The Deployments, Services and pods that must stay separate from the canary. Objects with the canary's own names are
- * excluded, and reported separately.
+ * The Deployments, Services and pods whose selectors or labels must not overlap with the canary's. An existing object
+ * that has the name of the canary's Deployment or Service is left out, because another check reports that conflict.
  */
 interface NonCanaryObjects {
   readonly deployments: readonly Deployment[];
@@ -41,8 +41,8 @@ const listNonCanaryObjects = (discovery: Discovery, service: KubeObject | null):
 const hasNoLabels = (labels: Labels): boolean => Object.keys(labels).length === 0;
 
 /**
- * Finds the tracking labels that the shared Service's selector requires. A copied pod template normally drops them, but
- * the canary's pods must keep these.
+ * Finds the tracking labels of tools such as Argo CD or kapp that the Service shared by both versions selects on. The
+ * canary's pods normally omit such labels, but must keep these, or the Service would not select them.
  */
 const findRequiredTrackingLabels = (stable: Deployment, sharedService: KubeObject | null): Labels => {
   const selector = sharedService === null ? null : getServiceSelector(sharedService);
@@ -57,10 +57,13 @@ const NO_LABEL_CHANGES: RelabelResult = { kind: 'found', relabel: {} };
 
 /**
  * Chooses label changes that keep the canary's pods out of every Service that should not select them and, if possible,
- * out of every Deployment's selector. If that is impossible for the Deployments, an extra canary label is enough: a
- * Deployment adopts only ReplicaSets without a controller, and a ReplicaSet only pods without one (kubernetes,
- * pkg/controller/controller_ref_manager.go). `stable` has the released pod template here and in
- * `checkCanarySelectorOverlap`.
+ * out of every Deployment's selector.
+ *
+ * If a Deployment's selector cannot be avoided, the canary's pods only get an extra label. That overlap is harmless,
+ * because a Deployment adopts only ReplicaSets without a controller, and a ReplicaSet only pods without one
+ * (kubernetes, pkg/controller/controller_ref_manager.go).
+ *
+ * Here and in `checkCanarySelectorOverlap`, the `stable` argument already has the new pod template.
  */
 export const chooseCanaryLabelChanges = (
   discovery: Discovery,
@@ -97,8 +100,9 @@ export const chooseCanaryLabelChanges = (
 };
 
 /**
- * If the canary's pods have an extra label that stable's lack, a separate selector is needed to list the pods of both
- * versions.
+ * Builds the `arms` field of the rollout's target, a label selector for the pods of both versions. The field is set
+ * only if the canary is distinguished by an extra label that stable's pods lack, because a selector on that label would
+ * miss them.
  */
 export const buildSelectorFieldForBothVersions = (
   releasedStable: Deployment,

@@ -91,7 +91,8 @@ const listHpaBoundsToPin = (
   const fields: PinnedAutoscaler['fields'][number][] = [];
   if ((bounds.minimum ?? 1) < initialReplicas)
     fields.push({ path: MIN_REPLICAS_PATH, was: bounds.minimum, held: initialReplicas });
-  // If pod counts set the weight, `maxReplicas` is pinned too, because an extra stable pod would change the weight.
+  // With `route: replicas`, `maxReplicas` is pinned too, because an extra stable pod would change the canary's share of
+  // the traffic.
   if (unit === 'pods' && bounds.maximum !== initialReplicas)
     fields.push({ path: MAX_REPLICAS_PATH, was: bounds.maximum, held: initialReplicas });
   return fields;
@@ -170,7 +171,8 @@ const planHpaAutoscaling = (
   const maximum = spec?.maxReplicas ?? initialReplicas;
   const fields = listHpaBoundsToPin({ minimum, maximum }, initialReplicas, request.unit);
   const ref = createObjectRef(HORIZONTAL_POD_AUTOSCALER, request.namespace, scaler.object.metadata.name);
-  // The canary gets no autoscaler if pod counts set the weight, or if the user owns the canary Deployment.
+  // The canary gets no autoscaler with `route: replicas`, where its pod count sets its weight, or if the user owns the
+  // canary Deployment.
   const isCopied = request.unit === 'requests' && request.canaryDeployment === null;
   return {
     autoscaler: fields.length === 0 ? null : { ref, fields },

@@ -145,7 +145,10 @@ const serviceSelectsAnyPods = ({ deployments, pods }: Discovery, service: KubeOb
 const QUEUE_WORKER_ADVICE = 'Routing requires a Service. For queue workers, use `route: replicas`.';
 const MAX_LISTED_EMPTY_SERVICES = 3;
 
-/** A Service that selects no pods may have been intended for stable, whatever its name. */
+/**
+ * Lists the Services that select no pods, for the advice when stable has no Service. Any of them may have been intended
+ * for stable, whatever its name.
+ */
 const describeServicesWithoutPods = (discovery: Discovery, stable: Deployment): string => {
   const descriptions = discovery.services
     .filter(
@@ -162,8 +165,8 @@ const describeServicesWithoutPods = (discovery: Discovery, stable: Deployment): 
 };
 
 /**
- * Pods without a Service are treated as queue workers. An empty Service with the Deployment's name suggests a broken
- * selector instead.
+ * Reports a Service that has the Deployment's name but selects no pods, which suggests a broken selector. Without this
+ * check, the Deployment would be treated as a queue worker that needs no Service.
  */
 const checkSameNameServiceHasPods = (discovery: Discovery, stable: Deployment): readonly Finding[] => {
   const service = discovery.services.find(({ metadata }) => metadata.name === stable.name);

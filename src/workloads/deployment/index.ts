@@ -77,8 +77,8 @@ const DEPLOYMENT_PERMISSIONS: readonly Permission[] = [
 ];
 
 /**
- * A placeholder for a Deployment that was not read. The dry run of its empty pod template fails, which is the correct
- * result.
+ * A placeholder for a Deployment that was not read. The sample pod built from its empty template fails the dry run, as
+ * intended, so a missing Deployment cannot pass that check.
  */
 const createEmptyDeployment = (namespace: string, name: string) =>
   parseDeployment({ ...createObjectRef(DEPLOYMENT, namespace, name), metadata: { name, namespace } });

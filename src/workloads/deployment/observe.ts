@@ -104,8 +104,8 @@ const listRunningImages = (cache: ObjectCache, target: Target, role: VersionRole
 };
 
 /**
- * Collects a version's image IDs and their CPU architectures. Stable's IDs are later compared with the canary's, so the
- * canary's list includes every digest alias.
+ * Collects the image IDs that a version's pods run, and their CPU architectures. The canary's list also has every other
+ * digest under which a node knows the same image, so that stable's IDs match when the two lists are later compared.
  */
 const summarizeRunningImages = (
   cache: ObjectCache,
@@ -168,8 +168,8 @@ const isServiceSwitchedToCanary = (cache: ObjectCache, target: Target): boolean 
 const countReadyEndpoints = (cache: ObjectCache, target: Target, role: VersionRole): number | null => {
   const service = getVersionServiceName(target, role);
   if (service !== null && cache.objects.get(toCacheKey(getServiceRef(target, service))) === null) return 0;
-  // While stable's Service selects the canary, stable's ready pods are counted. They become the endpoints after a
-  // switch back.
+  // While stable's Service is switched to the canary's pods, its endpoints are not stable's. Stable's ready pods are
+  // counted instead, because they become the endpoints when the Service is switched back.
   if (role === 'stable' && isServiceSwitchedToCanary(cache, target))
     return findVersionDeployment(cache, target, role)?.status.ready ?? 0;
   const slices = service === null ? null : listCachedEndpointSlices(cache, target, service);
@@ -245,8 +245,8 @@ export const readVersionStatus = (cache: ObjectCache, target: Target, role: Vers
   return {
     uid: deployment.uid,
     replicas: deployment.replicas,
-    // The ready count is used even before the Deployment controller observes a new generation, because scaling up
-    // removes no ready pod.
+    // `readyReplicas` is used even if the Deployment's status is from an older generation. After a scale-up it is still
+    // valid, because scaling up removes no ready pod.
     ready: isCanaryOnOtherVersion(deployment, target, role) ? 0 : deployment.status.ready,
     endpoints: countReadyEndpoints(cache, target, role),
     rolledOut: isDeploymentRolledOut(deployment),

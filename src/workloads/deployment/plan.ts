@@ -258,8 +258,9 @@ const planRequestsForStage = (
     case 'revert-stable':
       return planStableRevert(cache, target, stage, guard);
     case 'remove-canary':
-      // The canary's pods get no more traffic, so the rollout need not wait for them to terminate. Foreground deletion
-      // is used only if copies such as a NetworkPolicy must outlive the pods. A copied Service need not.
+      // The canary Deployment is normally deleted in the background, because its pods get no more traffic. Foreground
+      // deletion, which waits for the pods, is used only if the canary has copied objects that must outlive them, such
+      // as a NetworkPolicy. A copied Service does not have to.
       return planObjectDeletion(
         cache,
         getDeploymentRef(target, 'canary'),

@@ -82,8 +82,9 @@ export const buildRegexFromPodNames = (pods: readonly KubeObject[]): string | nu
 };
 
 /**
- * Lists the old ReplicaSets of an updated stable. They are excluded from queries, because their pods take a while to
- * terminate and their failures would fill the query's range.
+ * Lists stable's old ReplicaSets once stable has been updated. Their pods are excluded from metric queries, because
+ * they take a while to terminate, and the old version's failures would otherwise count for the whole range of the
+ * query.
  */
 const listReplacedReplicaSets = (cache: ObjectCache, target: Target, version: VersionRole): readonly KubeObject[] => {
   const deployment = version === 'stable' ? findVersionDeployment(cache, target, version) : null;
@@ -124,8 +125,8 @@ export const buildPodsRegexByVersion = (
 });
 
 /**
- * The `pod-template-hash` label distinguishes the new version's pods from older ones. Returns null until the new
- * ReplicaSet exists.
+ * Narrows the selector of a user-owned canary Deployment to the new version's pods, by their `pod-template-hash` label.
+ * Returns null until the new ReplicaSet exists.
  */
 const buildNewVersionPodSelector = (
   cache: ObjectCache,

@@ -104,7 +104,10 @@ const getCanaryStageProgress = (cache: ObjectCache, target: Target, replicas: nu
 const describeRemainingOldPods = ({ status }: Deployment): string | null =>
   status.replicas > status.updated ? `${status.replicas - status.updated} pods of the old version to terminate` : null;
 
-/** `desiredVersion` is `released` when stable is being updated, and `other` when it is being reverted. */
+/**
+ * Reports the progress of stable's rolling update. `desiredVersion` is `released` for the update to the new version,
+ * and `other` for a revert to the old one.
+ */
 const getStableUpdateProgress = (
   cache: ObjectCache,
   target: Target,

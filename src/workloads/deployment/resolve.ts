@@ -31,10 +31,12 @@ import { checkRemovedPortsAndFields } from './version/removed-fields.ts';
 import { checkDistinguishingLabelsUnchanged, resolveReleasedVersion } from './version/version.ts';
 
 /**
+ * Stops `allow` from waiving the HPA findings if the HPA would count the canary's pods with `route: replicas`.
+ *
  * The HPA controller counts every ready pod that stable's selector matches (kubernetes,
  * pkg/controller/podautoscaler/replica_calculator.go). If that includes the canary's pods, the HPA scales stable up.
- * With `route: replicas` the canary then grows too, and a metric such as memory drives both to the maximum. The HPA's
- * bounds must be pinned in that case, so `allow` cannot waive its findings.
+ * The canary then grows too, to keep its weight, and a metric such as memory drives both to the maximum. Only pinning
+ * the HPA's bounds prevents that.
  */
 const makeHpaFindingsUnwaivable = (
   discovery: Discovery,
@@ -64,8 +66,8 @@ const buildNameTakenFinding = (discovery: Discovery, kind: string, object: KubeO
   }
   const isCreatedByAction = object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE;
   if (isCreatedByAction && kind in COPIED_RESOURCE_KINDS) {
-    // A policy may cover the pods of several Deployments, so its copy may belong to another rollout that is still
-    // running.
+    // The existing copy of a policy may belong to another rollout that is still running, because one policy can cover
+    // the pods of several Deployments. The advice is therefore to wait before deleting it.
     const advice = `Wait for that rollout to end. If none is in progress, delete it with \`${deleteCommand}\`.`;
     const message = `${where} was created by another rollout, and the canary's copy needs that name.`;
     return createFinding('canary-leftover', where, message, advice);

@@ -43,7 +43,10 @@ const isFieldPinned = ({ path, current, held }: PinnedFieldState): boolean =>
   areJsonValuesEqual(current, held) ||
   (path === MIN_REPLICAS_PATH && typeof current === 'number' && typeof held === 'number' && current >= held);
 
-/** True if the field has the value that the rollout pinned, or a lower one that it pinned before the load grew. */
+/**
+ * True if the autoscaler field has a value that this rollout set: the current pinned value, or a lower one from before
+ * the rollout raised it for more load.
+ */
 const isValueSetByRollout = ({ current, held, earlier = [] }: PinnedFieldState): boolean =>
   [held, ...earlier].some((value) => areJsonValuesEqual(current, value));
 

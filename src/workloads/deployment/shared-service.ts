@@ -105,7 +105,10 @@ const checkServiceNotShared = (discovery: Discovery, stable: Deployment, service
 };
 
 export interface SharedServiceResult {
-  /** Unset if the Service selects only stable's pods, or if a finding rejects the shared Service. */
+  /**
+   * The Istio subsets that separate stable's pods from the other pods behind its Service. Unset if the Service selects
+   * only stable's pods, or if a finding rejects the shared Service.
+   */
   readonly subsets?: ServiceSubsets;
   readonly findings: readonly Finding[];
 }
@@ -114,8 +117,8 @@ const METRICS_BY_PODS_ADVICE =
   'Select metrics by `{{pods}}` or `{{deployment}}`. With `{{service}}`, the other pods would count as stable.';
 
 /**
- * If Istio subsets separate the versions, the other pods are neither workers nor idle. The advice is then to route by
- * subset.
+ * Changes the advice about a Service that also selects other workloads' pods, if Istio subsets already separate them
+ * from stable's. The default advice assumes that those pods are workers or idle. The new advice is to route by subset.
  */
 const withSubsetRoutingAdvice = (refusal: Finding, { request }: Discovery, { own }: ServiceSubsets): Finding => {
   if (request.unit === 'pods') return refusal;

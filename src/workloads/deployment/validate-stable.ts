@@ -98,7 +98,10 @@ const buildZeroReplicasAdvice = (discovery: Discovery, stable: Deployment): stri
   return command === null ? advice : `${advice} Or, since it has no traffic, deploy directly: ${command}.`;
 };
 
-/** `command: rollback` with canary steps also compares against stable, so it needs a healthy stable too. */
+/**
+ * Builds the advice for a stable that is not healthy. `command: rollback` with canary steps needs a healthy stable too,
+ * because it also compares the canary with stable.
+ */
 const buildUnhealthyStableAdvice = (discovery: Discovery, stable: Deployment): string => {
   const { version, namespace, deployment } = discovery.request;
   if (version.kind === 'previous')
@@ -170,8 +173,8 @@ const findOwningKnativeService = ({ object }: Deployment): string | null =>
   object.metadata.labels?.['serving.knative.dev/service'] ?? null;
 
 /**
- * Few ServiceAccounts may read Knative Services, so a Knative Service is also detected through the labels of its
- * Deployments.
+ * Reports a `deployment` input that names another kind of workload. A Knative Service is also detected through the
+ * labels of its Deployments, because few ServiceAccounts have permission to read Knative Services.
  */
 const findUnsupportedWorkloadKind = (cache: ObjectCache, { request, deployments }: Discovery): Finding | null => {
   const { namespace, deployment } = request;

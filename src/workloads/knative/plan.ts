@@ -72,8 +72,8 @@ const planCanaryRevision = (service: KubeObject, target: Target, guard: FencingG
   const where = formatObjectRef(buildKnativeServiceRef(target));
   const currentTemplate = getKnativeTemplate(service);
   if (isSameKnativeTemplate(currentTemplate, target.succeeds?.released)) return ok([]);
-  // These checks apply only once the rollout has locked the Service. Before that, the write is a dry run, and a
-  // different template is a webhook's rewrite of the released one.
+  // Outside changes are checked for only once this run's fencing token is on the Knative Service. Before that, the
+  // write is only a dry run, and an unexpected template is the new one as a webhook rewrote it.
   if (readFencingToken(service, guard.holder) === guard.holder.value) {
     if (!isSameKnativeTemplate(currentTemplate, target.succeeds?.before))
       return problem(`the template of ${where} was changed outside this rollout`);

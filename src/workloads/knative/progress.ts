@@ -31,8 +31,9 @@ import {
 } from './read.ts';
 
 /**
- * Hashes the Knative Service's template in order to detect outside changes. The released template hashes as the
- * original, because this rollout deployed it. The original is also assumed if the Service was not read.
+ * Hashes the Knative Service's template in order to detect changes made outside the rollout. If the Service has the
+ * template that this rollout deployed, the original template's hash is returned, so that this does not count as a
+ * change. The same hash is returned if the Service was not read.
  */
 const hashStableTemplate = (cache: ObjectCache, target: Target): string => {
   const service = getCachedObject(cache, buildKnativeServiceRef(target));
@@ -100,9 +101,9 @@ const getTrafficPinProgress = (service: KubeObject, target: Target): StageProgre
 const FATAL_REVISION_REASONS = new Set(['ContainerMissing', 'ProgressDeadlineExceeded']);
 
 /**
- * Returns the name of the revision that Knative created for the released template. Returns null until Knative has
- * reconciled that template, which the reason `OutOfDate` indicates (MarkConfigurationNotReconciled in
- * pkg/apis/serving/v1/service_lifecycle.go).
+ * Returns the name of the revision that Knative created for the released template, or null until Knative has reconciled
+ * that template. Until then, the `ConfigurationsReady` condition has the reason `OutOfDate`
+ * (MarkConfigurationNotReconciled in pkg/apis/serving/v1/service_lifecycle.go).
  */
 const findCreatedRevisionName = (service: KubeObject, target: Target): string | null => {
   const configurationsReady = findUpToDateCondition(service, 'ConfigurationsReady');

@@ -56,8 +56,8 @@ export const listRevisionPods = (cache: ObjectCache, target: Target, version: Ve
   );
 
 /**
- * The API server keeps at most 58 characters of a ReplicaSet's name as the pod name prefix. That name starts with the
- * Deployment's.
+ * The API server keeps at most 58 characters of a ReplicaSet's name as the prefix of its pod names. A ReplicaSet's name
+ * starts with its Deployment's name, so a long Deployment name is truncated in pod names too.
  */
 const MAX_NAME_PREFIX_LENGTH = 58;
 

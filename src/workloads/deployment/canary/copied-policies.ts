@@ -214,9 +214,11 @@ const listSingleVersionPolicies = (
 ): readonly KubeObject[] => objects.filter((object) => getPolicyCoverage(kind, object, targets) === version);
 
 /**
- * Lists the objects of one kind that cover only stable and need a copy for the canary. A pod with two
- * PodDisruptionBudgets cannot be evicted, and a pod with two monitors is counted twice. For such kinds, nothing is
- * copied if any object covers the canary. Additive policies each need their own equivalent.
+ * Lists the policies or monitors of one kind that cover only stable and need a copy for the canary.
+ *
+ * Additive policies, such as NetworkPolicies, are each copied unless the canary already has an equivalent. Other kinds
+ * are not copied at all if any object of the kind covers the canary, because a pod with two PodDisruptionBudgets cannot
+ * be evicted, and a pod with two monitors is counted twice.
  */
 export const listPoliciesToCopy = (
   kind: CopiedKind,
@@ -225,7 +227,8 @@ export const listPoliciesToCopy = (
 ): readonly KubeObject[] => {
   const stableOnly = listSingleVersionPolicies('stable', kind, objects, targets);
   const canaryOnly = listSingleVersionPolicies('canary', kind, objects, targets);
-  // A Service has only one policy of each kind, so any policy for the canary counts, whatever its content.
+  // Only one policy of each kind can be attached to a Service. If the canary's Service already has one, stable's is
+  // therefore not copied, even if their content differs.
   const hasCanaryEquivalent = (object: KubeObject): boolean =>
     canaryOnly.some(
       (other) =>

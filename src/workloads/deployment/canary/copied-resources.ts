@@ -30,15 +30,17 @@ import { buildClusterIpServiceSpec } from './copy.ts';
 export const MAX_COPIED_BYTES = 128 * 1024;
 
 /**
- * Among the copied objects, only the HorizontalPodAutoscaler affects the rollout's progress. The other copies are read
- * only when they are written, so a failed read blocks nothing else.
+ * Lists the canary's copy of the HorizontalPodAutoscaler, the only copied object that affects the rollout's progress
+ * and is read at every poll. Copied policies and monitors are read only when they are written, so a failure to read one
+ * blocks nothing else.
  */
 export const listCopiedAutoscalerReads = (target: Target): readonly ReadRef[] =>
   target.companions.map(({ ref }) => ref).filter(({ kind }) => kind === HORIZONTAL_POD_AUTOSCALER.kind);
 
 /**
- * The object's body comes from the saved state, which may have been tampered with. Only labels and annotations are
- * taken from its metadata, and a Service is always made cluster-internal.
+ * Builds the request that creates a copied policy, monitor, Service or autoscaler for the canary. The manifest comes
+ * from the saved state, which may have been tampered with. Only labels and annotations are therefore taken from its
+ * metadata, and a Service is always made cluster-internal.
  */
 const buildCopyCreateRequest = ({ ref, body }: CopiedResource, target: Target, guard: FencingGuard): WriteRequest => {
   const metadata = asRecord(asRecord(body)['metadata']);
@@ -74,13 +76,16 @@ const planCopyCreation = (
   return isOwnedByThisRun(existing, guard) ? ok([]) : buildNotLockedError(ref);
 };
 
-/** Plans the creation of the copies that do not exist yet. Each copy carries both fencing tokens. */
+/**
+ * Plans the creation of the canary's copies of policies, monitors and other objects that do not exist yet. Each copy is
+ * tagged with the fencing tokens of this run and of this rollout.
+ */
 export const planCreationOfCopies = (cache: ObjectCache, target: Target, guard: FencingGuard): PlannedRequests =>
   combinePlannedRequests(target.companions.map((resource) => planCopyCreation(resource, cache, target, guard)));
 
 /**
- * Plans the removal of the copies that carry this run's fencing token. A copy without the token is reported only after
- * all others are removed.
+ * Plans the deletion of the canary's copies of policies, monitors and other objects, if they carry this run's fencing
+ * token. A copy without the token causes an error, but only after all the others have been deleted.
  */
 export const planRemovalOfCopies = (cache: ObjectCache, target: Target, guard: FencingGuard): PlannedRequests => {
   const removals = target.companions.map(({ ref }) => planObjectDeletion(cache, ref, guard, 'Background'));

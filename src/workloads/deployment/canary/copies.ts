@@ -46,8 +46,8 @@ export const MAX_COPY_NAME_LENGTH = 253;
 type CopyTarget = UnroutedTarget;
 
 /**
- * The inputs for building the canary's copies. `canary` is the user-owned canary Deployment, or null if the rollout
- * creates one.
+ * The inputs for copying stable's policies and monitors for the canary. `canary` is the user-owned canary Deployment,
+ * or null if the rollout creates one.
  */
 export interface CopySources {
   readonly cache: ObjectCache;
@@ -75,7 +75,8 @@ const buildCoverageTargets = ({ target, stable, canary, service }: CopySources):
 });
 
 /**
- * Builds a copy with the original's labels and annotations. `content` holds its other top-level fields, such as `spec`.
+ * Builds the canary's copy of an object, with the original's labels and annotations. `content` holds the copy's other
+ * top-level fields, such as `spec`.
  */
 export const buildCopiedResource = (ref: ObjectRef, original: KubeObject, content: UnknownRecord): CopiedResource => ({
   ref,
@@ -93,7 +94,10 @@ const buildCanaryPodSelector = ({ target, stable, canary }: CopySources): Unknow
     canary?.selector ?? buildCanaryDeploymentSelector(withReleasedTemplate(stable, target), target.relabel),
   );
 
-/** A NetworkPolicy that allows the canary's pods must also allow the preview pod, so the selector matches both. */
+/**
+ * Builds the pod selector for the canary's copies of NetworkPolicies. The selector also matches the preview pod, which
+ * needs the same traffic allowed as the canary's pods.
+ */
 const buildNetworkPolicyPodSelector = (sources: CopySources): UnknownRecord => {
   const previewPod = sources.target.preview?.own ?? null;
   const selector = buildCanaryPodSelector(sources);
@@ -120,7 +124,8 @@ const buildCopiedResourceFields = (
 ): UnknownRecord => {
   const selector = buildCanaryPodSelector(sources);
   if (!isAttachedPolicyKind(kind)) return { spec: buildCopiedResourceSpec(kind, object, sources, targets, selector) };
-  // Istio's workload selectors do not support `matchExpressions`.
+  // The copied policy selects the canary by plain labels only, because Istio's workload selectors do not support
+  // `matchExpressions`.
   const labels = { ...asStringMap(selector['matchLabels']), ...sources.target.relabel };
   return buildAttachedPolicyCopy(object, targets, labels);
 };
@@ -149,7 +154,8 @@ const buildCopiedResourceSpec = (
       };
     case 'ServiceMonitor':
     case 'VMServiceScrape':
-      // The monitor selects all labels of the canary Service, because a subset could also match another Service.
+      // The canary's copy of the monitor selects on every label of the canary Service, because fewer labels could also
+      // match another Service.
       return {
         ...omitKeys(spec, new Set(['namespaceSelector'])),
         selector: { matchLabels: targets.services?.canary ?? {} },

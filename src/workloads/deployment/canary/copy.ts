@@ -38,8 +38,8 @@ const buildFencingTokenMetadata = (
 };
 
 /**
- * Builds the metadata of a canary object: the original's labels and annotations, the run's annotations, and both
- * fencing tokens.
+ * Builds the metadata of a canary object: the original's labels and annotations, the run's annotations, and the fencing
+ * tokens of this run and of this rollout.
  */
 const buildCanaryObjectMetadata = (original: KubeObject, name: string, target: Target, guard: FencingGuard): Json => {
   const tokenMetadata = buildFencingTokenMetadata(original.kind, guard);
@@ -102,7 +102,10 @@ export const toLabelSelectorJson = ({ matchLabels, matchExpressions }: LabelSele
 export const buildCanaryDeploymentSelector = (releasedStable: Deployment, relabel: Labels): LabelSelector =>
   buildCanaryLabelSelector(releasedStable.selector, buildCanaryPodLabels(releasedStable.labels, relabel), relabel);
 
-/** The canary Service's selector includes every changed label, so it cannot select a stable pod. */
+/**
+ * The canary Service's selector includes every label in which the canary's pods differ from stable's, so it cannot
+ * select a stable pod.
+ */
 export const buildCanaryServiceSelector = (service: KubeObject, relabel: Labels): Labels => ({
   ...withoutTrackingMetadata(asStringMap(asBuiltInKind('Service', service).spec?.selector)),
   ...relabel,

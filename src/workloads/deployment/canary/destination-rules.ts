@@ -47,9 +47,10 @@ const toCanarySubsetLabels = (labels: Labels, pods: LabelsByVersion, relabel: La
   );
 
 /**
- * Builds the DestinationRule spec for the canary Service. It keeps the traffic policy, but only the subsets that
- * contain the canary's pods, because an empty subset returns 503. The subsets select only labels that both versions
- * share, because the last-resort rollback points the canary Service at stable's pods.
+ * Builds the DestinationRule spec for the canary Service, with stable's traffic policy. Only the subsets that contain
+ * the canary's pods are kept, because an empty subset returns 503. Those subsets select only labels that both versions
+ * share, so that they also match stable's pods. If the route cannot be restored, a rollback points the canary Service
+ * at those pods.
  */
 export const buildCanaryDestinationRuleSpec = (
   rule: KubeObject,

@@ -60,7 +60,10 @@ export const PROMETHEUS_SCRAPE_ANNOTATION = 'prometheus.io/scrape';
 const hasScrapeAnnotation = (metadata: unknown): boolean =>
   asStringMap(asRecord(metadata)['annotations'])[PROMETHEUS_SCRAPE_ANNOTATION] === 'true';
 
-/** Pod monitors are matched against `pods`, and Service monitors against `services`. */
+/**
+ * True if the monitor scrapes stable or the canary. A pod monitor is matched against the labels in `pods`, and a
+ * Service monitor against those in `services`.
+ */
 const monitorCoversEitherVersion = (
   { kind, object }: Monitor,
   namespace: string,
@@ -76,8 +79,9 @@ const monitorSelectsService = (monitor: Monitor, namespace: string, labels: Labe
   monitorCoversEitherVersion(monitor, namespace, NO_POD_LABELS, { stable: labels, canary: labels });
 
 /**
- * Helm charts give all their Services the same labels, and distinguish them by port name. Prometheus scrapes only the
- * ports that a ServiceMonitor's endpoints name (prometheus-operator@0022663, generateServiceMonitorConfig in
+ * True if one of the monitor's endpoints names a port of the Service, or has no port name. Labels alone are not enough,
+ * because Helm charts give all their Services the same labels, and distinguish them by port name. Prometheus scrapes
+ * only the ports that a ServiceMonitor's endpoints name (prometheus-operator@0022663, generateServiceMonitorConfig in
  * pkg/prometheus/promcfg.go).
  */
 const monitorMatchesServicePort = ({ object }: Monitor, service: KubeObject): boolean => {
@@ -101,10 +105,12 @@ const getCanaryLabelsAndTemplate = (
 };
 
 /**
- * Finds additional Services through which stable is scraped, if nothing else would scrape the canary. A monitor on the
- * pods or on the route's Service is handled elsewhere: it finds the canary too, is copied, or is reported. Scrape
- * annotations count only if no monitor finds stable, because an operator-managed Prometheus ignores them.
+ * Finds the Services, other than the route's, through which Prometheus scrapes stable but not the canary.
  * `existingCanary` is the user-owned canary Deployment, if any.
+ *
+ * Returns none if a monitor selects the pods or the route's Service. Such a monitor is handled elsewhere: it already
+ * scrapes the canary, is copied for the canary, or is reported. `prometheus.io/scrape` annotations count only if no
+ * monitor scrapes stable, because an operator-managed Prometheus ignores them.
  */
 export const findStableOnlyMetricsServices = (
   cache: ObjectCache,
@@ -161,7 +167,10 @@ const buildMetricsServiceCopy = (service: KubeObject, namespace: string, selecto
   }),
 });
 
-/** The copy's name includes the Service's name, because the same monitor may also be copied for the route's Service. */
+/**
+ * Copies a monitor so that it scrapes the canary's copy of a metrics Service. The new monitor's name includes the
+ * Service's name, because the same monitor may also be copied for the route's Service.
+ */
 const buildMonitorCopy = ({ kind, object }: Monitor, service: KubeObject, namespace: string): CopiedResource => {
   const spec = asRecord(object['spec']);
   const matchLabels = buildLabelsForCopy(service);
@@ -191,8 +200,8 @@ const listCopiedMonitors = (copies: readonly CopiedResource[]): readonly Monitor
 };
 
 /**
- * Lists the monitors that need a copy. Returns none if a monitor already selects the copied Service, because a second
- * monitor would count its pods twice.
+ * Lists the monitors that must be copied to scrape the canary's copy of a metrics Service. Returns none if a monitor
+ * already selects that Service, because a second monitor would count its pods twice.
  */
 export const listMonitorsToCopy = (
   { service, monitors }: MetricsService,

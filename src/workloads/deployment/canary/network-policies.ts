@@ -139,7 +139,8 @@ const areRulePortsCovered = (rule: UnknownRecord, other: UnknownRecord): boolean
   toCanonicalJson(rule['ports'] ?? null) === toCanonicalJson(other['ports'] ?? null);
 
 /**
- * NetworkPolicies are additive, so rules also count if they are in another policy for the same pods or for all pods.
+ * True if the NetworkPolicy `other` has the same pod selector as `policy`, or selects all pods. NetworkPolicies are
+ * additive, so traffic that `other` allows is then allowed for the pods of `policy` too.
  */
 const policyCoversSamePods = (policy: KubeObject, other: KubeObject): boolean => {
   const getPodSelector = (networkPolicy: KubeObject): unknown =>

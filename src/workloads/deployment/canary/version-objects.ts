@@ -44,7 +44,8 @@ export const getVersionServiceName = (target: Target, version: VersionRole): str
 
 /**
  * Builds a label selector for the pods and ReplicaSets of both versions, such as `app in (checkout,checkout-canary)`.
- * Stable's value cannot be recovered from a truncated canary value, so in that case only the key is required.
+ * Stable's label value is derived by removing `-canary` from the canary's. If the canary's value was truncated, that is
+ * impossible, and the selector only requires the label to exist.
  */
 const buildSelectorForBothVersions = (target: Target): string =>
   target.pair?.arms ??
@@ -58,8 +59,8 @@ const buildSelectorForBothVersions = (target: Target): string =>
     .join(',');
 
 /**
- * If the API server may truncate pod names, a neighbouring Deployment's pods can be distinguished only by listing them.
- * All pods in the namespace are then read.
+ * True if the Deployment's name is so long that the API server may truncate its pod names. A name prefix could then
+ * match another Deployment's pods too, so all pods in the namespace are listed to tell them apart.
  */
 const canPodNamesBeTruncated = (target: Target): boolean =>
   target.deployment.length > MAX_CANARY_DEPLOYMENT_NAME_LENGTH;
@@ -80,8 +81,8 @@ const buildEndpointSliceListRef = (target: Target): ListRef => {
 };
 
 /**
- * Lists the objects that `planStage`, `readProgress`, `observe` and `podsExpression` need. The basic set is six reads, or seven
- * with pods.
+ * Lists the API reads that the workload adapter needs to plan a stage, report its progress, observe both versions and
+ * build their pod regexes. The basic set is six reads, or seven with pods.
  */
 export const listWorkloadReads = (target: Target, includePods: boolean): readonly ReadRef[] => {
   const reads: ReadRef[] = [getDeploymentRef(target, 'stable'), getDeploymentRef(target, 'canary')];

@@ -34,11 +34,17 @@ export const buildExistingCanarySelector = (canary: Deployment, relabel: Labels)
 const findOriginalImage = (pair: ExistingCanary, container: string): string | null =>
   pair.images.find((entry) => entry.container === container)?.image ?? null;
 
-/** The rollout did not create this canary Deployment, so only the fencing token shows that the rollout holds it. */
+/**
+ * True if the user-owned canary Deployment carries this run's fencing token. The rollout did not create that
+ * Deployment, so the token is the only proof that this run may change it.
+ */
 const hasHolderFencingToken = (canary: Deployment, guard: FencingGuard): boolean =>
   readFencingToken(canary.object, guard.holder) === guard.holder.value;
 
-/** An image that is neither the original nor the released one was set by someone else, and must not be overwritten. */
+/**
+ * Plans the patch operations that give one container of the user-owned canary Deployment the new image. Fails if the
+ * container has neither its original nor the new image, because someone else's change must not be overwritten.
+ */
 const planCanaryImageUpdate = (
   canary: Deployment,
   ref: ObjectRef,
@@ -58,8 +64,8 @@ const planCanaryImageUpdate = (
 
 /**
  * Plans one patch that gives the user-owned canary Deployment the new images and enough replicas for the stage. If
- * `replicas` is 0, as when pod counts set the weight, its existing pods are removed so that the new version starts
- * without traffic. Otherwise it is only scaled up.
+ * `replicas` is 0, as at the start with `route: replicas`, the Deployment is scaled to zero so that the new version
+ * starts without traffic. Otherwise it is only ever scaled up.
  */
 export const planExistingCanaryUpdate = (
   cache: ObjectCache,

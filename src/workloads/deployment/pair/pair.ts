@@ -120,7 +120,8 @@ const checkCanaryHasReleasedContainers = (
     });
 
 /**
- * `command: rollback` releases a whole pod template, but only the images are changed in a user-owned canary Deployment.
+ * Reports a `command: rollback` that would change more than images. A rollback restores a whole pod template, but in a
+ * user-owned canary Deployment the action changes only the images.
  */
 const checkRollbackChangesOnlyImages = (version: ReleasedVersion, stable: Deployment): readonly Finding[] => {
   if (version.template === null) return [];
@@ -177,13 +178,19 @@ const checkCanaryNotAlreadyReleased = (
 const pickDifferingLabels = (labels: Labels, baseline: Labels): Labels =>
   Object.fromEntries(Object.entries(labels).filter(([key, value]) => baseline[key] !== value));
 
-/** Labels from the canary's selector are preferred, because every one of its pods has them, whatever its version. */
+/**
+ * Finds the labels that distinguish the pods of the user-owned canary Deployment from stable's. Labels in the canary's
+ * selector are preferred, because every one of its pods has them, whatever its version.
+ */
 const findCanaryOnlyLabels = (stable: Deployment, canary: Deployment): Labels => {
   const selectorLabels = pickDifferingLabels(canary.selector.matchLabels, stable.labels);
   return Object.keys(selectorLabels).length > 0 ? selectorLabels : pickDifferingLabels(canary.labels, stable.labels);
 };
 
-/** Keeps the label selector short. Dropping labels is safe, because a shorter selector only lists more pods. */
+/**
+ * The most labels in the selector that lists the pods of both Deployments. Dropping further labels is safe, because a
+ * shorter selector only lists more pods.
+ */
 const MAX_SELECTOR_LABELS = 8;
 
 /**
@@ -221,8 +228,9 @@ const formatServiceNames = (services: readonly KubeObject[]): string =>
   formatNameList(services.map(({ metadata }) => metadata.name));
 
 /**
- * If a router splits requests, they must reach the canary only through its own Service. If pod counts set the weight,
- * all requests must come through the shared Service.
+ * Checks the Services that select the pods of the user-owned canary Deployment. If a router splits the traffic,
+ * requests must reach those pods only through the canary's own Service. With `route: replicas`, all requests must come
+ * through the Service that both versions share.
  */
 const checkServicesSelectingCanary = (
   discovery: Discovery,
@@ -250,7 +258,8 @@ const checkServicesSelectingCanary = (
       const where = `Service ${namespace}/${name}`;
       const message = `${where} selects the pods of both ${stable.name} and ${canary.name}, so requests can reach the canary without going through the route.`;
       const advice = "Set `route: replicas` to split by pod count, or change the Service to select only stable's pods.";
-      // `allow` cannot waive this finding for the route's own Service, because the weights would have no effect.
+      // If the route's own Service selects the pods of both versions, the route's weights would have no effect. `allow`
+      // therefore cannot waive the finding for that Service.
       const options = sharedService === service ? {} : { allow: `Service/${name}` };
       findings.push(createFinding('pair-service-shared', where, message, advice, options));
     }

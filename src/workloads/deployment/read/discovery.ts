@@ -63,7 +63,10 @@ export const readDiscoveryFromCache = (cache: ObjectCache, request: WorkloadRequ
   };
 };
 
-/** True if this rollout created the object, as a resumed rollout finds. Leftovers of another rollout do not count. */
+/**
+ * True if this rollout created the object, which can be the case when a rollout is resumed. An object left by another
+ * rollout does not count.
+ */
 export const isCreatedByThisRollout = (object: KubeObject, request: WorkloadRequest): boolean => {
   const { wayBack } = createFencingGuard(request.namespace, request.deployment, '', request.rolloutId);
   const { labels, annotations } = object.metadata;

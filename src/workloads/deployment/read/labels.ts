@@ -47,8 +47,8 @@ export type RelabelResult =
   | { readonly kind: 'impossible'; readonly owner: SelectorOwner };
 
 /**
- * An exact search over up to four labels takes at most a few thousand tries in any real namespace. Beyond that, the
- * search is greedy.
+ * The search for the fewest labels to change is exhaustive up to this many labels, which takes at most a few thousand
+ * tries in any real namespace. If more labels must change, the search is greedy.
  */
 const MAX_EXACT_SEARCH_DEPTH = 4;
 
@@ -134,9 +134,10 @@ export const findMinimalLabelChanges = (constraints: LabelConstraints): RelabelR
 };
 
 /**
- * Builds the canary Deployment's selector from stable's selector plus every changed label. It therefore cannot select
- * stable's pods, even if stable uses only `matchExpressions`. The changed labels replace any expression that the
- * canary's pods do not satisfy, and any tracking label that is not copied.
+ * Builds the canary Deployment's selector from stable's selector, plus every label in which the canary's pods differ.
+ * The result cannot select stable's pods, even if stable uses only `matchExpressions`. Expressions that the canary's
+ * pods do not satisfy are dropped. So are the tracking labels of tools such as Argo CD, which the canary's pods do not
+ * get.
  */
 export const buildCanaryLabelSelector = (selector: LabelSelector, labels: Labels, relabel: Labels): LabelSelector => ({
   matchLabels: { ...withoutTrackingMetadata(selector.matchLabels), ...relabel },

@@ -94,8 +94,8 @@ const readDeploymentStatus = (object: KubeObject): DeploymentStatus => {
 };
 
 /**
- * Also accepts ReplicaSets and Argo Rollouts, which share these fields. The counts are therefore validated, not
- * trusted.
+ * Reads a Deployment into the fields that a rollout uses. ReplicaSets and Argo Rollouts share these fields and are
+ * accepted too, so each count is validated instead of being assumed to follow the Deployment schema.
  */
 export const parseDeployment = (object: KubeObject): Deployment => {
   const { spec } = asBuiltInKind('Deployment', object);

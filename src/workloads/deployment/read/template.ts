@@ -19,7 +19,10 @@ export const hashPodTemplate = (template: UnknownRecord): string => {
     .digest('hex');
 };
 
-/** Hashes a pod template without its restart markers, so that a restart does not change the hash. */
+/**
+ * Hashes a pod template without the annotations and variables that `kubectl rollout restart` and Reloader add, so that
+ * a restart does not change the hash.
+ */
 export const hashTemplateIgnoringRestarts = (template: UnknownRecord): string =>
   hashPodTemplate(withoutRestartMarkers(template));
 
@@ -32,7 +35,10 @@ const withFullyQualifiedImages = (containers: unknown): readonly UnknownRecord[]
     image: normalizeImageName(asString(container['image']) ?? ''),
   }));
 
-/** Removes the differences that do not make a new version: restart markers, and the spelling of image names. */
+/**
+ * Removes the differences between pod templates that do not make a new version: the spelling of image names, and the
+ * markers that `kubectl rollout restart` and Reloader add.
+ */
 const normalizePodTemplate = (template: UnknownRecord): UnknownRecord => {
   const stripped = withoutRestartMarkers(template);
   const spec = asRecord(stripped['spec']);
@@ -40,7 +46,10 @@ const normalizePodTemplate = (template: UnknownRecord): UnknownRecord => {
   return { metadata: stripped['metadata'], spec: { ...spec, containers, initContainers } };
 };
 
-/** True if two pod templates differ at most in restart markers or in the spelling of image names. */
+/**
+ * True if two pod templates differ only in the spelling of image names, or in the markers that `kubectl rollout
+ * restart` and Reloader add.
+ */
 export const areTemplatesSameVersion = (a: UnknownRecord, b: UnknownRecord): boolean =>
   arePodTemplatesEqual(normalizePodTemplate(a), normalizePodTemplate(b));
 

@@ -29,8 +29,9 @@ const isWorkerDeployment = ({ services }: Discovery, deployment: Deployment): bo
   !hasContainerPorts(deployment) || services.every((service) => !serviceSelectsLabels(service, deployment.labels));
 
 /**
- * The worker warning is also shown after a rollback, so its command reads the image from stable and never names the new
- * image.
+ * Builds a shell expression that reads a container's image from stable, for the command that is suggested to update a
+ * worker. The suggestion is also shown after a rollback, so it must not name the new image, which may have been
+ * rejected.
  */
 const buildStableImageLookupCommand = (
   namespace: string,
@@ -116,8 +117,8 @@ const checkMutableImageTags = (images: readonly ContainerImage[]): readonly Find
     );
 
 /**
- * Builds are often pushed under both a unique tag and `latest`, so stable's mutable tag may already point to the new
- * build.
+ * Warns if stable runs a mutable tag such as `latest`. Builds are often pushed under both a unique tag and `latest`, so
+ * stable's new pods may already pull the new build, without any analysis.
  */
 const checkStableMutableTag = (stable: Deployment, images: readonly ContainerImage[]): readonly Finding[] => {
   const findings: Finding[] = [];

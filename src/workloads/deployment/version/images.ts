@@ -1,4 +1,5 @@
-// Assigns the released images to containers, and reports the containers that are left behind.
+// Assigns the released images to containers, and reports containers that use a released repository but do not get the
+// new image.
 
 import { createFinding, type Finding } from '../../../findings/finding.ts';
 import { getImageRepository, hasMovingTag, isSameImage } from '../../../kube/objects/image-name.ts';
@@ -130,6 +131,7 @@ export const checkContainersLeftBehind = (
     stable.containers.find((candidate) => candidate.name === name)?.image;
   const isChanged = (container: ContainerEntry): boolean => !isSameImage(findStableImage(container), container.image);
   // Some Helm charts publish tool images in the app's repository under a one-word tag, such as Superset's `dockerize`.
+  // A container with such an image is not reported as outdated.
   const isToolImage = ({ image }: ContainerEntry, released: ContainerEntry): boolean =>
     /:[A-Za-z_-]+$/.test(image) && !hasMovingTag(image) && findStableImage(released) !== image;
   const describeContainerImage = (container: ContainerEntry): string => {

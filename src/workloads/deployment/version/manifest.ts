@@ -71,8 +71,8 @@ const checkManifestSelectorUnchanged = (manifest: Manifest, stable: Deployment):
 const UNCOMPARED_SPEC_FIELDS = new Set(['selector', 'template', ...POD_FIELDS_BY_PARENT.flatMap(([, keys]) => keys)]);
 
 /**
- * A pod field placed directly under the Deployment's `spec` is not an error. The pod template is valid without it, and
- * may have been released that way for a long time.
+ * Reports a pod field that is placed directly under the Deployment's `spec`, where it has no effect. This is not an
+ * error, because the pod template is valid without the field, and may have been released that way for a long time.
  */
 const checkMisplacedPodFields = ({ file, places, deployment }: Manifest): readonly Finding[] =>
   POD_FIELDS_BY_PARENT.flatMap(([parentPath, keys]) =>
@@ -128,8 +128,8 @@ export const checkManifestAgainstCluster = (
 ];
 
 /**
- * Manifests do not contain restart markers. Unless stable's are copied in, an unchanged manifest would be released
- * again after every restart.
+ * Copies the markers that `kubectl rollout restart` and Reloader added to stable's pod template into the manifest's
+ * template. Otherwise, after every restart, an unchanged manifest would differ from stable and be released again.
  */
 export const withStableRestartMarkers = (template: UnknownRecord, stable: Deployment): UnknownRecord =>
   withLiveRestartMarkers(template, stable.template);

@@ -30,8 +30,9 @@ const listRequestedImages = (stable: Deployment, { images, manifest }: ReleaseSo
 export const isContainerPinnedToDigest = ({ image }: ContainerEntry): boolean => image.includes('@');
 
 /**
- * Finds the mutable tags that must be resolved to digests. If another image changes too, a tag that stable has not
- * pinned is left alone, because it usually belongs to a sidecar.
+ * Finds the mutable tags, such as `latest`, that both stable and the release use, and that must be resolved to digests.
+ * If the release also changes another image, a tag that stable runs without a digest is left alone, because it usually
+ * belongs to a sidecar.
  */
 export const findMutableTagsToResolve = (stable: Deployment, version: ReleaseSource): readonly MovingTag[] => {
   const requestedImages = listRequestedImages(stable, version).map((entry) => ({

@@ -29,7 +29,7 @@ export interface ReleasedVersion {
 }
 
 interface VersionChoice {
-  /** Null if a rollback finds no previous version. */
+  /** The version to release. Null if `command: rollback` finds no previous version. */
   readonly version: ReleasedVersion | null;
   readonly findings: readonly Finding[];
 }
@@ -131,7 +131,8 @@ const listChangedImages = (stable: Deployment, releasedStable: Deployment): read
 
 const listReleasedImages = (stable: Deployment, releasedStable: Deployment): readonly ContainerImage[] => {
   const changedImages = listChangedImages(stable, releasedStable);
-  // If only the configuration differs, the unchanged images still identify the release.
+  // If no image changes, as in a release of only configuration, the images of all app containers are returned to
+  // identify the release.
   return changedImages.length > 0
     ? changedImages
     : toContainerImages(releasedStable.containers.filter(({ list }) => list === 'containers'));
@@ -183,8 +184,8 @@ export const resolveReleasedVersion = (discovery: Discovery, stable: Deployment)
 };
 
 /**
- * A label that distinguishes the canary from stable must have the same value in stable's old and new pod templates.
- * While stable is updated, its old and new pods are both listed by that value.
+ * Checks that the new pod template keeps stable's value for each label that distinguishes stable from the canary.
+ * Stable's pods are listed by that value, so its new pods would be missed during the promotion if the value changed.
  */
 export const checkDistinguishingLabelsUnchanged = (
   discovery: Discovery,
