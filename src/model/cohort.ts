@@ -3,12 +3,15 @@ import type { Rollout } from './rollout.ts';
 import type { Traffic } from './traffic.ts';
 
 /**
- * True if the requests that bypass the weights come from real users selected by `match`, and not from testers of a
- * preview.
+ * True if the header or cookie rule that routes requests to the new version selects real users (the `match` input), and
+ * not testers (the `preview` input).
  */
 export const hasMatchCohort = ({ preview }: Pick<Target, 'preview'>): boolean => preview?.match === true;
 
-/** Returns the Service that the cohort's own route rule points to, or null if the cohort has no such rule. */
+/**
+ * Returns the Service that gets the requests with the `match` or `preview` header or cookie. Returns null if those
+ * requests have no route rule of their own.
+ */
 export const findCohortService = (target: Pick<Target, 'preview' | 'canaryService'>): string | null =>
   hasMatchCohort(target) ? target.canaryService : (target.preview?.own?.service ?? null);
 
@@ -20,8 +23,8 @@ export const hasCanaryUsers = ({ plan }: Pick<Rollout, 'plan'>, { canary, cohort
   canary > 0 || (cohort !== null && hasMatchCohort(plan.target));
 
 /**
- * True while the requests counted for the canary come from the `match` cohort. That lasts from the cohort's step until
- * the next weight is written.
+ * True while the requests counted for the canary come from the users that the `match` input selects by header or
+ * cookie. That lasts from the step for those users until the next weight is written.
  */
 export const isCountingCohortTraffic = ({ plan, steps }: Pick<Rollout, 'plan' | 'steps'>): boolean =>
   plan.steps[steps.length - 1]?.match === true;

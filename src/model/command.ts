@@ -11,8 +11,8 @@ export interface RolloutCommand {
   /** The rollout that the command is for. If null, it applies to whichever rollout is in progress. */
   readonly rolloutId: string | null;
   /**
-   * The sender, as the command's author stated it: a login, or `octocat (https://…)`. It is null for a command written
-   * with kubectl. The text is untrusted.
+   * Who sent the command, in the sender's own words: a login, or `octocat (https://…)`. It is null for a command
+   * written with kubectl. The text is untrusted.
    */
   readonly by: string | null;
   /** Distinguishes two otherwise identical commands. It is null if the annotation was written by hand. */
@@ -33,7 +33,8 @@ export interface RecordedCommand extends RolloutCommand {
 }
 
 const getWorkflowStepKey = ({ order, step }: RunAttempt): string | null =>
-  // A command from a pull request comment has its own id, which is the same in every run attempt.
+  // A command from a pull request comment needs no workflow step in its id, because its own id is already the same in
+  // every run attempt.
   order === undefined || order.trigger === 'issue_comment' ? null : `${order.number}-${step}`;
 
 /**

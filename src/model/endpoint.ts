@@ -16,7 +16,10 @@ export const metricEndpointSchema = z.union([
 /** The source of a metric that is read directly, without a metrics provider. */
 export type MetricEndpoint = Infer<typeof metricEndpointSchema>;
 
-/** The `web` input: the only base URL for web metrics that receives credentials. */
+/**
+ * The `web` input: the base URL for metrics that are read from a JSON endpoint. Credentials are sent only to URLs below
+ * it.
+ */
 export interface WebSpec {
   /** The base URL, without a trailing slash. */
   readonly url: string;
@@ -42,8 +45,8 @@ export const parseServiceAddress = (url: string): ServiceAddress | null => {
 };
 
 /**
- * True if the URL's path could escape its prefix, and so leave the `web` base URL or reach the API server instead of a
- * Service.
+ * True if the URL's path contains `..`, a backslash or a control character. Such a path could leave the `web` base URL
+ * or, through the Service proxy, reach the API server instead of the Service.
  */
 export const hasPathTraversal = (url: string): boolean => /(?:\.|%2e){2}|\\|\p{Cc}/iu.test(url.replace(/\?.*/s, ''));
 

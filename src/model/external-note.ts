@@ -10,7 +10,10 @@ import type { StepRecord } from './rollout.ts';
  * create, which shows which release a status refers to.
  */
 export const REVISION_ANNOTATION = `${ANNOTATION_PREFIX}revision`;
-/** The annotation on the external controller's object that holds the `ReleaseNote`. */
+/**
+ * The annotation on a Flagger Canary or Argo Rollout in which the action keeps its own record of the release
+ * (`ReleaseNote`).
+ */
 export const RELEASE_NOTE_ANNOTATION = `${ANNOTATION_PREFIX}release`;
 
 /** The version whose release by Flagger or Argo Rollouts the action follows. */
@@ -19,12 +22,13 @@ export interface FollowedRevision {
   /** The value of the revision annotation. If null, the pod template has none, and the images identify the revision. */
   readonly mark: string | null;
   /**
-   * Values from the controller's status when the action began to follow the release. The keys depend on the controller.
+   * Values from the status of the Flagger Canary or Argo Rollout when the action began to follow the release. The keys
+   * depend on the controller.
    */
   readonly baseline: Readonly<Record<string, string>>;
   /**
-   * True if the pod template was applied before `baseline` was read. The baseline may then already describe this
-   * revision.
+   * True if the new pod template was already applied when the action first read the controller's status (`baseline`).
+   * That status may then describe this revision instead of the previous one.
    */
   readonly wasThere: boolean;
 }
@@ -48,7 +52,10 @@ export interface ReleaseNote
   readonly leftAt: Ms | null;
   /** The steps that had been observed when the last job stopped following the release. */
   readonly steps: readonly StepRecord[];
-  /** The key of the controller status that a sweep last reported to the pull request. */
+  /**
+   * A fingerprint of the release's status (phase, step and so on) as it was last reported to the pull request. A sweep
+   * reports again only if the fingerprint has changed.
+   */
   readonly told: string;
   /** The number of sweeps that failed to report the end of the release to GitHub. */
   readonly tries: number;
@@ -67,8 +74,8 @@ export const pickNotifierState = (note: ReleaseNote | null): Pick<ReleaseNote, '
 const MAX_RECORDED_COMMANDS = 50;
 
 /**
- * Merges in the commands that other jobs have recorded in the meantime. For the same id, a rejected entry wins, because
- * a rejection is known later than the command itself.
+ * Adds the commands that other jobs have recorded in the meantime to this job's record of the release. If one command
+ * is recorded both as accepted and as rejected, the rejection wins, because it is the later information.
  */
 export const withMergedCommands = (note: ReleaseNote, { asked, stop }: ReleaseCommands): ReleaseNote => {
   const commands = [...note.asked, ...asked];

@@ -1,7 +1,7 @@
 import type { ConfigFinding } from '../findings/position.ts';
 import type { Ms } from '../util/units.ts';
 
-/** The parts of a spec that concern external controllers, such as Flagger and Argo Rollouts. */
+/** The parts of the user's configuration that concern external controllers, such as Flagger and Argo Rollouts. */
 export interface FollowedSpec {
   /**
    * `none` disables the detection of external controllers. If unset, the action follows a controller that manages the
@@ -13,8 +13,8 @@ export interface FollowedSpec {
     /** Findings for inputs that configure something which the external controller decides itself. */
     readonly foreign: readonly ConfigFinding[];
     /**
-     * True if the user named the controller's kind, so that its object is used even if another workload has the same
-     * name.
+     * True if the `deployment` input or the manifest names the kind, such as an Argo Rollout. The object with that name
+     * is then used even if a Deployment has the same name.
      */
     readonly isKindNamed: boolean;
     /** The configuration errors to report if no external controller manages the workload. */

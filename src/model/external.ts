@@ -41,8 +41,8 @@ export interface ExternalReleaseStatus {
   readonly weight: BasisPoints | null;
   readonly wait: 'paused' | 'approval' | null;
   /**
-   * A clause that describes the controller's current activity or the reason for its wait. It is null if there is
-   * nothing to add to the phase. The text is untrusted.
+   * A clause that describes what Flagger or Argo Rollouts is doing or waiting for. It is null if the release's phase
+   * says it all. The text is untrusted.
    */
   readonly doing: string | null;
   readonly reason: Reason | null;
@@ -56,8 +56,8 @@ export interface FollowedReleaseState {
   /** The commands that the controller would accept at the moment. */
   readonly commands: readonly CommandName[];
   /**
-   * True if a job observed the release in progress just before this status. Otherwise it is unknown how far the release
-   * got.
+   * True if a job was already polling the release shortly before the controller reported this status. If false, it is
+   * unknown which steps the release went through in between.
    */
   readonly wasWatched: boolean;
 }
@@ -66,7 +66,10 @@ export interface FollowedReleaseState {
 export interface ReleaseCommands {
   /** The commands that were sent, each with the reason if it was rejected. */
   readonly asked: readonly RecordedCommand[];
-  /** Why the release must be aborted. Every job that polls it sends the abort until the controller has acted. */
+  /**
+   * Why the release must be aborted, or null. While this is set, every job that polls the release sends the abort
+   * again, until Flagger or Argo Rollouts has acted on it.
+   */
   readonly stop: Reason | null;
 }
 

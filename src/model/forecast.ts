@@ -9,7 +9,10 @@ export interface Forecast {
   readonly metrics: readonly MetricForecast[];
   /** The A/A backtest, or null if no metric has any history. */
   readonly placebo: Backtest | null;
-  /** Suggested changes to the plan, based on the first metric that can fail the rollout and has a history. */
+  /**
+   * Suggested changes to the plan. They are computed for one metric only: the first that can fail the rollout and has
+   * historical data for stable.
+   */
   readonly advice: readonly ForecastAdvice[];
 }
 
@@ -38,16 +41,25 @@ export interface MetricPowerAnalysis {
   readonly requests: number;
   readonly requestsPerSecond: number;
   /**
-   * Stable's historical failure rates. An error metric has one, whose bound is null. A latency metric has one for each
-   * analysed histogram bound, in `unit`.
+   * Stable's failure rates before the rollout. An error metric has one rate, whose `bound` is null. A latency metric
+   * has one for each analysed histogram bucket boundary (in `unit`): the share of requests that were slower than it.
    */
   readonly rates: readonly HistoricalFailureRate[];
   readonly unit: string | null;
-  /** For each step, how soon a regression that starts with the step is detected before the step ends. */
+  /**
+   * For each step, how long the analysis needs to detect a regression that begins with that step. Only detections
+   * before the step ends count.
+   */
   readonly steps: readonly { readonly weight: BasisPoints; readonly ms: Ms; readonly sights: readonly Detection[] }[];
-  /** How soon a regression that exists from the start is detected before the last step ends. */
+  /**
+   * How long the analysis needs to detect a regression that exists from the first step on. Only detections before the
+   * last step ends count.
+   */
   readonly whole: readonly Detection[];
-  /** The cost of a release that fails every request, or null if the plan would not detect even that. */
+  /**
+   * The time and the number of requests until a canary that fails every request is detected. It is null if the plan
+   * would not detect even that.
+   */
   readonly cost: TotalFailureCost | null;
 }
 
@@ -77,7 +89,10 @@ export interface Detection {
 export interface TotalFailureCost {
   readonly ms: Ms;
   readonly requests: number;
-  /** The number of failed requests in the worst case, when the scrape comes as late as possible. */
+  /**
+   * The number of requests that fail before a completely broken canary is detected, in the worst case that the next
+   * scrape comes as late as possible.
+   */
   readonly mostRequests: number;
 }
 
@@ -110,14 +125,15 @@ export type Backtest =
 export type BacktestRemedy = { readonly rolledBack: number } & (
   | { readonly kind: 'strict' }
   | { readonly kind: 'floor'; readonly metric: string; readonly floor: number }
-  /** Assumes that the metric's failures come in bursts of `phi` requests. */
+  /** Suggests analysing the metric on the assumption that its failures come in bursts of `phi` requests. */
   | { readonly kind: 'phi'; readonly metric: string; readonly phi: number }
 );
 
 /** A suggested change that lets the plan detect smaller regressions, or lowers the cost of a bad release. */
 export type ForecastAdvice =
   /**
-   * Suggests a different first weight. `now` and `better` are the cost of a total failure before and after the change.
+   * Suggests a different first weight. `now` and `better` are the time and the requests until a canary that fails every
+   * request is detected, with the current and with the suggested weight.
    */
   | {
       readonly kind: 'first-weight';
@@ -136,7 +152,10 @@ export type ForecastAdvice =
       readonly now: number | null;
       readonly better: number;
     }
-  /** Traffic is too low for any reasonable interval to detect a regression of the size `worse`. */
+  /**
+   * Traffic is so low that no reasonable step interval would detect a canary that fails `worse` times as often as
+   * stable.
+   */
   | { readonly kind: 'little-traffic'; readonly worse: number }
-  /** Suggests scraping the pods directly every second, which detects a total failure sooner. */
+  /** Suggests scraping the pods directly every second, so that a canary that fails every request is detected sooner. */
   | { readonly kind: 'sooner'; readonly now: TotalFailureCost; readonly better: TotalFailureCost };

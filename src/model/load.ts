@@ -15,8 +15,8 @@ export const isSafeHttpMethod = (method: LoadMethod): boolean => method === 'GET
 
 export const MAX_LOAD_REQUESTS = 10;
 /**
- * The maximum requests per second to each version, summed over all `load` entries. Through the pod proxy, the API
- * server forwards twice that.
+ * The maximum number of generated requests per second to each version, summed over all `load` entries. With the pod
+ * proxy, the requests for both versions pass through the API server, which therefore handles twice this rate.
  */
 export const MAX_LOAD_RATE = { proxy: 25, url: 100 } as const;
 /** Generated requests are sent and compared in rounds of this length. */
@@ -46,13 +46,16 @@ export const sumRequestRates = (requests: readonly { readonly rate: number }[]):
   requests.reduce((sum, { rate }) => sum + rate, 0);
 
 /**
- * The saved part of `load`. The URL, headers and bodies are never saved, because they can be secret and more people may
- * have access to the state.
+ * The part of the `load` configuration that is saved in the rollout state. The URL, headers and bodies are left out,
+ * because they can be secret, and people without access to those secrets may be able to read the state.
  */
 export const plannedLoadSchema = z
   .object({
     requests: z.array(plannedRequestSchema).min(1).max(MAX_LOAD_REQUESTS),
-    /** The number of rounds that must be analysed before the canary gets traffic, or more traffic. */
+    /**
+     * The number of one-second rounds of generated requests that must be analysed before the canary gets traffic, or
+     * more traffic.
+     */
     rounds: countSchema,
     /** True if the requests go to `load-url`, and not through the API server's pod proxy. */
     hasUrl: flagSchema,
@@ -90,7 +93,10 @@ export type LoadResponse =
   | { readonly kind: 'response'; readonly status: number; readonly bytes: number }
   | { readonly kind: 'timeout' | 'connection-error' };
 
-/** A generated request that did not get past the runner or the API server. It is no evidence about either version. */
+/**
+ * A generated request that failed on the runner or in the API server, before it reached a pod. It counts as a failure
+ * of neither stable nor the canary.
+ */
 export interface UnsentLoadRequest {
   readonly kind: 'unsent';
   readonly why: string;
@@ -108,8 +114,8 @@ export interface LoadResult {
 }
 
 /**
- * One round of generated requests. It is reported only after all of them have ended, so that a timeout is compared with
- * the requests of the same round.
+ * One round of generated requests. The round is passed to the analysis only after all its requests have ended, so that
+ * a request that times out is compared with those that were sent at the same time.
  */
 export interface LoadRound {
   readonly at: Ms;
@@ -132,7 +138,10 @@ export interface GeneratedRequest {
 export const LOAD_SIGNALS = ['errors', 'latency', 'size'] as const;
 export type LoadSignal = (typeof LOAD_SIGNALS)[number];
 
-/** Returns the name under which a load signal appears in the `failed-metric` output. */
+/**
+ * Returns the name that the `failed-metric` output shows if generated requests fail the rollout, such as `load:
+ * latency`.
+ */
 export const formatLoadMetricName = (signal: LoadSignal): string => `load: ${signal}`;
 
 const recentValuesSchema = z.array(countSchema).max(100);
@@ -156,15 +165,18 @@ export type RequestState = Infer<typeof requestStateSchema>;
 export const loadStateSchema = z.object({
   /** The analysis of each entry of the plan's `load.requests`, in the same order. */
   requests: z.array(requestStateSchema).max(MAX_LOAD_REQUESTS),
-  /** The number of rounds that have been analysed. */
+  /** The number of rounds of generated requests that have been analysed. */
   rounds: countSchema,
   /** The start of the latest round in which the canary returned a successful response. */
   answeredAt: instantSchema.nullable(),
-  /** The canary counts as suspect, because it looked worse than stable, until `rounds` reaches this number. */
+  /**
+   * After the canary has looked worse than stable on generated requests, the rollout waits for more responses until
+   * `rounds` reaches this number.
+   */
   suspectUntil: countSchema,
   /** Why the latest round of generated requests could not be analysed, or null if it was. */
   trouble: textSchema.nullable(),
-  /** The signal on which the canary failed under load, or null if it has not failed. */
+  /** How the canary failed on generated requests (errors, latency or response size), or null if it has not failed. */
   failure: z.object({ signal: z.enum(LOAD_SIGNALS), explanation: textSchema }).nullable(),
 });
 export type LoadState = Infer<typeof loadStateSchema>;

@@ -20,7 +20,8 @@ import { PRESET_FAILURE_CAUSES } from './signals.ts';
 
 const requestCountsSchema = z.object({ requests: countSchema, failures: countSchema });
 /**
- * The requests and failures counted for one version. The counts are fractional where a counter's increase was split.
+ * The requests and failures counted for one version. The counts can be fractional, because a counter's increase between
+ * two scrapes may be prorated.
  */
 export type RequestCounts = Infer<typeof requestCountsSchema>;
 
@@ -30,13 +31,14 @@ export type RequestCounts = Infer<typeof requestCountsSchema>;
  */
 export const bypassCountSchema = z.object({ requests: z.number().min(0), ms: elapsedSchema });
 
-// A list of log-likelihood ratios. The limit leaves room for one set of them for each step that a plan may have.
+// A list of log-likelihood ratios. The maximum length is high because the list can hold a separate set of ratios for
+// every step of a plan.
 const logRatiosSchema = z.array(z.number().finite()).max(10_000);
 
 const riskDifferenceSchema = z.object({ weight: countSchema, sum: z.number().finite() });
 /**
- * The difference in error rate between the version under test and the reference version, stored as `sum / weight`. The
- * weight is the effective sample size.
+ * The difference in error rate between the version under test (normally the canary) and the version that it is compared
+ * with. The difference is `sum / weight`, where `weight` is the effective sample size.
  */
 export type RiskDifference = Infer<typeof riskDifferenceSchema>;
 
@@ -50,8 +52,8 @@ const evidenceStartSchema = z.object({
   /** The requests and failures of the reference version since the start of `step`. */
   reference: requestCountsSchema,
   /**
-   * The difference in error rate since the start of `step`, which the backstop test uses. Unset in a state that an
-   * earlier version of the action saved.
+   * The difference between the versions' error rates since the start of `step`. The backstop test uses it to roll back
+   * obvious failures from the raw counts alone. Unset in a state that an earlier version of the action saved.
    */
   difference: riskDifferenceSchema.exactOptional(),
 });
@@ -59,16 +61,19 @@ const evidenceStartSchema = z.object({
 export type EvidenceStart = Infer<typeof evidenceStartSchema>;
 
 export const evidenceSchema = z.object({
-  /** The evidence for each step at which a regression may have begun. */
+  /**
+   * The statistical evidence of a regression, accumulated separately from each step at which the regression may have
+   * begun.
+   */
   starts: z.array(evidenceStartSchema).max(1000),
   /**
-   * For each version, the log-likelihood ratios against the null hypothesis "the error rate is at most `ceiling`", in
-   * the order of `starts`. They are empty if the metric has no ceiling.
+   * For each version, the log-likelihood ratios that its error rate is above the metric's `ceiling` rather than at most
+   * that. They are in the order of `starts`, and are empty if the metric has no ceiling.
    */
   ceiling: z.object({ subject: logRatiosSchema, reference: logRatiosSchema }),
   /**
-   * The log-likelihood ratios against the null hypothesis "the error rate is at most `floor`", in the order of
-   * `starts`. They are empty if the metric has no floor.
+   * The log-likelihood ratios that the error rate is above the metric's `floor`, below which the canary is never rolled
+   * back. They are in the order of `starts`, and are empty if the metric has no floor.
    */
   floor: logRatiosSchema,
   /**
@@ -82,9 +87,11 @@ export const evidenceSchema = z.object({
   reference: requestCountsSchema,
 });
 /**
- * The evidence that the version under test (the subject) fails more often than the other version (the reference)
- * allows. It is a mixture of likelihood ratios on how the failures split between the versions, given the requests that
- * each served. It is valid at every poll, under any weights, and during incidents that affect both versions. See
+ * The statistical evidence that the version under test (the subject, normally the canary) fails too often compared with
+ * the other version (the reference).
+ *
+ * The test compares each version's share of the failures with its share of the requests, as a mixture of likelihood
+ * ratios. The result is valid at every poll, under any weights, and during incidents that affect both versions. See
  * docs/concepts/canary-analysis.md for the method and its numbers.
  */
 export type Evidence = Infer<typeof evidenceSchema>;
@@ -98,15 +105,15 @@ const dispersionSumsSchema = z.object({
   /** The variance of `deviation` if failures are independent. */
   variance: z.number(),
 });
-/** The running sums from which overdispersion is estimated. */
+/** The running sums from which the analysis estimates overdispersion, which is how much failures cluster in bursts. */
 export type DispersionSums = Infer<typeof dispersionSumsSchema>;
 
 const dispersionViewSchema = z.object({
-  /** The sums over the time blocks that have ended. */
+  /** The sums for estimating how bursty failures are, over the time blocks that have ended. */
   split: dispersionSumsSchema,
   /**
-   * The index of the current time block, and its counts so far by pod or by shorter block (`open`). These counts are
-   * added to `split` before the state is saved.
+   * `block` is the index of the current time block. `open` has that block's requests and failures so far, by pod or by
+   * shorter time block. These counts are added to the sums in `split` before the state is saved.
    */
   block: z.number(),
   open: widenSchemaType<readonly (readonly [key: string, tally: RequestCounts])[]>(z.tuple([])),
@@ -117,17 +124,20 @@ const overdispersionSchema = z.object({
   /** The current dispersion factor, by which the log-likelihood ratios are divided. */
   phi: z.number().min(1),
   /**
-   * The reference version's failures, grouped in several ways (by pod or by time, in short or long blocks) to estimate
-   * the dispersion.
+   * The failures of the reference version (normally stable), grouped in several ways to estimate how bursty they are:
+   * by pod or by time, in short or long time blocks.
    */
   views: z.array(dispersionViewSchema).max(10),
-  /** The failures of the version under test, and the number of pod scrapes (`bursts`) that contained any. */
+  /**
+   * `failures` counts the failed requests of the version under test, and `bursts` the pod scrapes that contained at
+   * least one of them. Their ratio is the mean burst size.
+   */
   failures: countSchema,
   bursts: countSchema,
 });
 /**
- * An estimate of how bursty failures are. It is learnt during the steps if stable's history is too short. See
- * test/bench/judgement.md for the method and its numbers.
+ * An estimate of how bursty a metric's failures are. If stable has too little data from before the rollout, the
+ * estimate is made during the steps. See test/bench/judgement.md for the method and its numbers.
  */
 export type Overdispersion = Infer<typeof overdispersionSchema>;
 
@@ -141,14 +151,20 @@ export const verdictSchema = z.object({
   odds: z.number().nullable(),
   /** A one-sentence explanation of the verdict, with the measured numbers. */
   explanation: textSchema,
-  /** The preset's signal that caused the verdict. Unset if the overall error rate or latency decided it. */
+  /**
+   * The additional check of a metrics preset, such as `client-errors` or `per-route`, that caused the verdict. Unset if
+   * the overall error rate or latency decided it.
+   */
   cause: z.enum(PRESET_FAILURE_CAUSES).exactOptional(),
 });
 /** One metric's verdict on the data of a step. */
 export type MetricVerdict = Infer<typeof verdictSchema>;
 
 const streamSchema = z.object({
-  /** The latency bound in the histogram's unit, or null for the stream that counts failed requests. */
+  /**
+   * The latency above which a request counts as slow, in the histogram's unit. It is null if failed requests are
+   * counted instead of slow ones.
+   */
   bound: z.number().finite().nullable(),
   /**
    * Counter increases that wait for data from the other version, so that both are compared over the same period. A
@@ -157,7 +173,7 @@ const streamSchema = z.object({
   pending: buildPerVersionSchema(requestCountsSchema.nullable()),
   /** Each version's requests and failures over the whole rollout. */
   total: buildPerVersionSchema(requestCountsSchema),
-  /** The state of the sequential test for this stream. */
+  /** The state of the sequential test that compares both versions on this kind of bad request (failed, or too slow). */
   evidence: evidenceSchema,
   /**
    * The burstiness of failures, as learnt during the rollout. If unset, the dispersion factor from the plan applies.
@@ -177,10 +193,13 @@ export interface SuspectedCounterReset {
   readonly since: Ms;
 }
 
-/** Each version's requests that have not been added to the observed traffic share yet. */
+/**
+ * Each version's requests that have been counted, but are not yet included in the canary's measured share of the
+ * traffic.
+ */
 export interface PendingShareCounts extends Readonly<Record<VersionRole, number>> {
   readonly scrapes: number;
-  /** For how long each version's pods were counted, averaged over the pods. */
+  /** The length of the period in which each version's requests were counted, averaged over its pods. */
   readonly ms?: Readonly<Record<VersionRole, Ms>>;
 }
 
@@ -190,7 +209,10 @@ const indexSchema = z.number().int().min(0);
 
 const stepResponsesSchema = z.object({
   step: indexSchema,
-  /** For how long each of the canary's scrape targets was counted. Only the few longest are kept. */
+  /**
+   * For each canary pod or other scrape target, the length of the period in which its requests were counted. Only the
+   * few longest periods are kept.
+   */
   msByPod: routeCountsSchema,
   canary: routeCountsSchema,
   stable: routeCountsSchema,
@@ -209,20 +231,23 @@ const trafficCountsSchema = z.object({
   until: instantSchema,
   steps: z.array(stepTrafficSchema).max(100),
   /**
-   * The period since the canary last served users: its length, the requests expected in it (`due`), and the stray
-   * requests that the canary did count (`answered`).
+   * The period since the canary last served users. `ms` is its length, and `due` the number of requests that the canary
+   * should have received at its weight. `answered` counts the few stray requests, such as probes, that it did serve.
    */
   silence: z.object({ ms: elapsedSchema, due: countSchema, answered: countSchema }),
 });
 export type TrafficCounts = Infer<typeof trafficCountsSchema>;
 
 const latencyProfilesSchema = z.object({
-  /** The latency counts of the most recent requests up to `at`. Older requests decay over time. */
+  /**
+   * The request counts by latency, weighted towards recent requests: the counts decay exponentially, and were last
+   * updated at `at`.
+   */
   recent: routeCountsSchema,
   at: instantSchema,
-  /** The latency counts of all requests since the short warm-up ended. */
+  /** The request counts by latency, without the short warm-up of new pods (30 seconds and 20 requests per pod). */
   started: routeCountsSchema,
-  /** The latency counts of all requests since the long warm-up ended. */
+  /** The request counts by latency, without the long warm-up of new pods (two minutes and 20 requests per pod). */
   warm: routeCountsSchema,
 });
 /** The latency of both versions, by HTTP route. It is used to detect a slowdown. */
@@ -238,7 +263,10 @@ export type WarmUp = Infer<typeof warmUpSchema>;
 const uncountedErrorsSchema = z.object({
   /** The number of 5xx responses in the `requests` series. */
   errors: countSchema,
-  /** The number of failures that the `failures` selector counted in the same period, if it reads a different metric. */
+  /**
+   * The number of failures that the metric's `failures` selector counted in the same period as the 5xx responses in
+   * `errors`. It applies if that selector reads a different Prometheus metric than `requests`.
+   */
   counted: countSchema,
   /** The timestamp of the newest sample that was read. */
   until: instantSchema,
@@ -251,8 +279,8 @@ export const metricStateSchema = z.object({
   /** The earliest time at which the metric is queried again. */
   nextAt: instantSchema,
   /**
-   * The streams of the sequential test: one for an error metric, and one for each bound of a latency metric. A `query`
-   * metric has none.
+   * The sequential tests that run for this metric, each with its counts. An error metric has one, and a latency metric
+   * has one for each analysed histogram bucket boundary. A `query` metric has none.
    */
   streams: z.array(streamSchema).max(50),
   /** The number of failures of each canary pod that had any, for at most 50 pods. */
@@ -262,7 +290,7 @@ export const metricStateSchema = z.object({
    * empty.
    */
   doubts: widenSchemaType<readonly SuspectedCounterReset[]>(z.tuple([])),
-  /** The version that the evidence is about. */
+  /** The version under test. It is the canary until the point of no return, and then the updated stable. */
   subject: z.enum(['stable', 'canary']),
   /** For a dry-run metric, when it would first have rolled the release back, and why. */
   wouldHave: z.object({ at: instantSchema, step: z.number().int().min(-1), explanation: textSchema }).nullable(),
@@ -271,20 +299,21 @@ export const metricStateSchema = z.object({
   /** Each version's requests and failures in the whole rollout. A `query` metric does not use them. */
   total: buildPerVersionSchema(requestCountsSchema),
   /**
-   * Each version's requests between scrapes taken after the weight was verified. The observed traffic share is computed
-   * from them.
+   * The number of requests that each version served since the weight was verified, counted only between scrapes after
+   * that time. The canary's measured share of the traffic is computed from them.
    */
   share: buildPerVersionSchema(countSchema),
-  /** The number of scrapes that `share` was counted from. */
+  /** The number of scrapes that the canary's measured share of the traffic (`share`) is based on. */
   shareScrapes: countSchema,
   /**
-   * For how long each version's requests in `share` were counted. The periods differ, because each pod is scraped at
-   * its own time. Unset if an earlier version of the action began the step.
+   * For each version, the length of the period in which the requests in `share` were counted. The two periods differ,
+   * because each pod is scraped at its own time. Unset if an earlier version of the action began the step.
    */
   shareMs: buildPerVersionSchema(elapsedSchema).optional(),
   /**
-   * Requests that are held back from `share` while one version's counters are lower than before. They are added once no
-   * counts are missing. This field is not saved.
+   * Requests that are not yet included in the measured traffic share (`share`), which needs both versions counted over
+   * the same period. They wait here while one version's counters have dropped, and are added once no counts are
+   * missing. This field is not saved.
    */
   unshared: widenSchemaType<PendingShareCounts>(
     z.object({ stable: z.literal(0), canary: z.literal(0), scrapes: z.literal(0) }),
@@ -293,7 +322,10 @@ export const metricStateSchema = z.object({
   quietScrapes: countSchema,
   /** When the metrics provider last returned usable data for this metric. */
   sampledAt: instantSchema.nullable(),
-  /** For a provider with time buckets, the end of the newest bucket that was read for each version. */
+  /**
+   * For a metrics provider that reports counts in fixed time buckets, the end of the newest bucket that was read for
+   * each version.
+   */
   toldUntil: buildPerVersionSchema(instantSchema).exactOptional(),
   /** For a `query` metric, each version's last value. */
   value: buildPerVersionSchema(z.number().nullable()),
@@ -309,7 +341,7 @@ export const metricStateSchema = z.object({
   noDataWhy: textSchema.nullable(),
   /** The metric's latest verdict. */
   verdict: verdictSchema,
-  /** Each version's user requests by HTTP route, until stable is updated. */
+  /** The number of user requests that each version served, by HTTP route. Counting stops when stable is updated. */
   counts: buildPerVersionSchema(routeCountsSchema).exactOptional(),
   /** The HTTP routes that `counts` lists individually. */
   routes: z.array(textSchema).max(100).exactOptional(),
@@ -324,8 +356,8 @@ export const metricStateSchema = z.object({
   /** The requests that each version served in each step, and the period for which the canary has served no users. */
   traffic: trafficCountsSchema.optional(),
   /**
-   * Set for a preset if both versions are far worse than stable was before the rollout. `index` is the stream that
-   * shows it.
+   * Set if both versions are doing far worse than stable did before the rollout. Only a preset's metrics are checked
+   * for this. `index` is the entry of `streams` that shows it.
    */
   degraded: z.object({ since: instantSchema, at: instantSchema, index: indexSchema, ratio: countSchema }).optional(),
   /** The latency of both versions by HTTP route. Only a latency metric records it. */
@@ -333,8 +365,9 @@ export const metricStateSchema = z.object({
   /** How far the version under test has warmed up since it last got new pods. */
   warmUp: warmUpSchema.optional(),
   /**
-   * The last sample read from each series, keyed by version, selector and series id. Cursors are not saved, so a
-   * resumed rollout drops each series' first sample again.
+   * The last sample read from each counter series, keyed by version, selector and series id. The next increase is
+   * computed from it. This field is not saved, so after a resume the first sample of each series again serves only as a
+   * starting point.
    */
   cursors: z.record(z.string(), z.tuple([instantSchema, z.number()])),
   /**
@@ -346,18 +379,22 @@ export const metricStateSchema = z.object({
 
 export interface MetricState extends Infer<typeof metricStateSchema> {
   /**
-   * The recent scrapes, some of which count only provisionally. They are not saved, so provisional counts become final
-   * when a rollout is resumed.
+   * The recent scrapes of both versions. Some are counted only provisionally, until the other version's scrapes for the
+   * same period arrive. This field is not saved, so provisional counts become final when a rollout is resumed.
    */
   readonly recent?: RecentReadings | undefined;
 }
 
 /**
- * A scrape of the version under test that has not yet been compared with all scrape targets of the reference version.
+ * A scrape of the version under test (normally the canary) whose comparison is still provisional. Not all scrape
+ * targets of the other version have reported data for the same period yet.
  */
 export interface OpenReading extends ScrapeReading {
   readonly step: number;
-  /** How warm the pod was, which decides the latency profiles that this scrape is added to. */
+  /**
+   * How far the pod had warmed up at this scrape. That decides whether the scrape is included in the latency counts
+   * that leave out the warm-up (`started` and `warm`).
+   */
   readonly warmth: 'cold' | 'started' | 'warm';
 }
 
@@ -368,8 +405,14 @@ export interface RecentReadings {
   /** Both versions' scrapes from the last few minutes. */
   readonly readings: Readonly<Record<VersionRole, readonly ScrapeReading[]>>;
   readonly open: readonly OpenReading[];
-  /** The scrapes in `open` whose period no scrape of the reference version covers yet. */
+  /**
+   * The scrapes of the version under test that cannot be compared yet, because the other version has no scrape for the
+   * same period. They are a subset of `open`.
+   */
   readonly uncovered: readonly ScrapeReading[];
-  /** The comparison without the provisional scrapes in `open`. It is null while those scrapes contribute nothing. */
+  /**
+   * The comparison of both versions without the scrapes that count only provisionally (`open`). It is null while those
+   * scrapes contribute nothing.
+   */
   readonly settled: ComparisonState | null;
 }

@@ -14,8 +14,8 @@ export interface Notification {
 }
 
 /**
- * The `data` of the events that notifiers send. Users parse it, so fields may be added but never changed or removed.
- * Weights are in percent.
+ * The facts about a release that notifications carry, such as `data.rollout` in a CloudEvent. Users parse them, so
+ * fields may be added but never changed or removed. Weights are in percent.
  */
 export interface ReleaseFacts {
   readonly id: string;
@@ -81,8 +81,8 @@ export interface Activity {
 }
 
 /**
- * A finished activity. Its start time and its parent's start time (`withinFrom`) distinguish it from other activities
- * of the same name.
+ * A finished phase, step or other part of a release's timeline. Its start time and its parent's start time
+ * (`withinFrom`) distinguish it from others of the same name.
  */
 export interface TimelineSpan extends Activity {
   readonly from: Ms;

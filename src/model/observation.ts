@@ -88,7 +88,10 @@ export const observationSchema = z.object({
   asWanted: z.boolean(),
   /** How far the router has confirmed the desired traffic split. */
   verification: verificationSchema.nullable(),
-  /** The progress of the workload stage that this poll watches, or of the watchdog while it starts. */
+  /**
+   * The progress of the workload operation that the rollout is waiting for, such as starting the canary or updating
+   * stable. While the watchdog Job starts, it is that Job's progress.
+   */
   progress: progressSchema.nullable(),
   /** True if the route's fields are as they were before the rollout. */
   restored: z.boolean(),
@@ -99,8 +102,8 @@ export const observationSchema = z.object({
 });
 
 /**
- * The result of one poll of the cluster, as the router and workload adapters interpret it. The fields that this
- * interface adds are not restored from the saved state.
+ * The result of one poll of the cluster, as the router and workload adapters interpret it. `canaryPods` and `health`
+ * exist only in memory, and are not restored from the saved state.
  */
 export interface Observation extends Infer<typeof observationSchema> {
   /**

@@ -35,8 +35,8 @@ export type RunOutcome =
       readonly findings: readonly Finding[];
     }
   /**
-   * The outcome of `status`, of `sweep`, and of a command that was passed to the run holding the lock. `failed` is true
-   * if a sweep could not recover a rollout.
+   * The outcome of `status`, of `sweep`, and of a command that was handed to the job which is running the rollout.
+   * `failed` is true if a sweep could not recover a rollout.
    */
   | {
       readonly kind: 'accepted';
@@ -58,8 +58,8 @@ export type RunOutcome =
 export interface FirstRelease {
   readonly kind: 'first-release';
   /**
-   * With `rolled-back` or `aborted`, the Deployment was deleted again. With `halted`, it still exists and needs manual
-   * action.
+   * The result of creating a Deployment for the first time. With `rolled-back` or `aborted`, the Deployment was deleted
+   * again. With `halted`, it still exists and needs manual action.
    */
   readonly status: 'planned' | 'promoted' | 'rolled-back' | 'aborted' | 'halted';
   readonly reason: Reason;
@@ -113,7 +113,10 @@ export interface PlanDetails {
   readonly watchdogRole: string | null;
   /** The peak resource usage of the rollout, or null if it is unknown. */
   readonly peak: PeakResources | null;
-  /** The forecast from stable's history, or null if no metric uses the sequential test. */
+  /**
+   * The forecast of false alarms and detectable regressions, from stable's metrics before the rollout. It is null if no
+   * metric uses the sequential test.
+   */
   readonly foresight: Forecast | null;
 }
 

@@ -51,7 +51,10 @@ const copiedResourceSchema = z.object({
     (ref) => COPIED_RESOURCES.some((kind) => isSameResourceKind(ref, kind)),
     'is not a resource that is copied for the canary',
   ),
-  /** The manifest of the copy to create for the canary, without its fencing tokens. */
+  /**
+   * The manifest of the canary's copy of a user's object, such as a NetworkPolicy. It does not include the rollout's
+   * fencing token annotations.
+   */
   body: jsonSchema,
 });
 export type CopiedResource = Infer<typeof copiedResourceSchema>;
@@ -73,8 +76,8 @@ const pinnedFieldSchema = z.object({
   /** The value that the field is pinned to during the rollout. A value of null means that the field is absent. */
   held: fieldValueSchema,
   /**
-   * Lower values that the field was pinned to before the load grew. The autoscaler keeps one of them until the new
-   * value is written.
+   * Lower values that the rollout pinned this autoscaler field to before the load grew. The field still has one of them
+   * until the new value is written, so they count as the rollout's own values.
    */
   earlier: z.array(countSchema).max(10_000).exactOptional(),
 });
@@ -116,8 +119,8 @@ const previewSchema = z.object({
    */
   own: previewPodSchema.nullable(),
   /**
-   * The host and path at which users reach the route, such as `shop.example/pay`, for an example command. Unset if the
-   * route does not specify them.
+   * The host and path at which users reach the route, such as `shop.example/pay`. Reports use it in an example command
+   * that requests the new version. Unset if the route does not specify them.
    */
   address: z.string().regex(SHELL_SAFE_ADDRESS_PATTERN).exactOptional(),
 });
@@ -133,7 +136,7 @@ const existingCanarySchema = z.object({
    */
   arms: textSchema,
 });
-/** The user's own canary Deployment as it was before the rollout. */
+/** The state before the rollout of a canary Deployment that the user provides (`canary-deployment`). */
 export type ExistingCanary = Infer<typeof existingCanarySchema>;
 
 const subsetsSchema = z.object({
@@ -144,7 +147,10 @@ const subsetsSchema = z.object({
   /** The labels that distinguish stable's pods from the other pods of the Service. */
   labels: stringMapSchema,
 });
-/** The names of a Service's subsets, by the pods that they select. A subset in neither list selects both kinds. */
+/**
+ * The subsets that routes use to divide a Service's pods, as in an Istio DestinationRule, grouped by whether they
+ * select stable's pods. A subset in neither list selects both stable's pods and others.
+ */
 export type ServiceSubsets = Infer<typeof subsetsSchema>;
 
 const revisionStrategySchema = z.object({
@@ -166,7 +172,7 @@ const revisionStrategySchema = z.object({
 export type RevisionStrategy = Infer<typeof revisionStrategySchema>;
 
 const targetFieldsSchema = z.object({
-  /** The id of the rollout. It is also the value of the rollback tokens. */
+  /** The id of the rollout. It is also the value of the fencing token that the rollback patch tests on each object. */
   rolloutId: z.string().regex(/^[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$/),
   namespace: objectNameSchema,
   /** The name of stable's workload. */
@@ -195,8 +201,8 @@ const targetFieldsSchema = z.object({
   /** The labels of the canary's pods that differ from stable's, with the canary's values. */
   relabel: stringMapSchema,
   /**
-   * A label selector that matches the pods of both versions. It is set if `relabel` has a label that stable's pods
-   * lack. Otherwise the values of the `relabel` labels distinguish the versions.
+   * A label selector that matches the pods of both versions. It is set only if the canary's pods have a label that
+   * stable's pods lack. Otherwise both versions have all the labels in `relabel`, and are told apart by their values.
    */
   arms: textSchema.exactOptional(),
   /** The new image of each container that is released. */
@@ -216,8 +222,8 @@ const targetFieldsSchema = z.object({
   /** Stable's autoscaler, which is pinned during the rollout. It is null if no autoscaler is pinned. */
   autoscaler: autoscalerSchema.nullable(),
   /**
-   * Stable's HorizontalPodAutoscaler, if its `minReplicas` does not need to be pinned at the start. It is pinned later
-   * if the load grows.
+   * Stable's HorizontalPodAutoscaler, if the rollout can leave its `minReplicas` unchanged at the start. If the load
+   * grows, the rollout raises `minReplicas` later.
    */
   hpa: z
     .object({ ref: buildObjectRefSchema(z.enum(['HorizontalPodAutoscaler'])), minimum: countSchema.nullable() })
@@ -229,8 +235,8 @@ const targetFieldsSchema = z.object({
    */
   pair: existingCanarySchema.nullable(),
   /**
-   * Set if the Service also selects other pods, and the routes distinguish them by subset. Unset if it selects only
-   * stable's pods.
+   * Set if the Service selects other pods besides stable's, and the routes tell them apart by subset, as with an Istio
+   * DestinationRule. Unset if the Service selects only stable's pods.
    */
   subsets: subsetsSchema.exactOptional(),
   /**
@@ -239,8 +245,8 @@ const targetFieldsSchema = z.object({
    */
   selectors: z.object({ stable: stringMapSchema, canary: stringMapSchema }).exactOptional(),
   /**
-   * Set if the canary revision becomes the next stable, so that nothing is updated and no traffic shifts back. Unset if
-   * stable is a Deployment that gets updated.
+   * Set for a workload with revisions, such as a Knative Service. On promotion its canary revision becomes the next
+   * stable, so no pods are updated and no traffic shifts back. Unset if stable is a Deployment that gets updated.
    */
   succeeds: revisionStrategySchema.exactOptional(),
   /** The other objects of the application, if it is released with `helm`, `apply` or `followers`. */
@@ -252,8 +258,8 @@ const targetFieldsSchema = z.object({
 type CommonTargetFields = Omit<Infer<typeof targetFieldsSchema>, 'pair' | 'succeeds'>;
 
 /**
- * The kind of workload follows from `pair` and `succeeds`, which are mutually exclusive. The saved state has no
- * separate field for it.
+ * The two fields that determine the kind of workload: `pair` for a canary Deployment that the user provides, and
+ * `succeeds` for a workload with revisions. At most one is set. The saved state has no separate field for the kind.
  */
 type WorkloadKindFields =
   | { readonly pair: null; readonly succeeds?: never }
@@ -266,7 +272,7 @@ type WorkloadKindFields =
  */
 export type Target = CommonTargetFields & WorkloadKindFields;
 
-/** A rollout's target before its router and routes have been chosen. */
+/** The names and labels of the objects that a rollout touches, before its router and routes have been chosen. */
 export type UnroutedTarget = Omit<CommonTargetFields, 'router' | 'routes'> & WorkloadKindFields;
 
 const targetSchema = targetFieldsSchema
@@ -304,13 +310,20 @@ const runSchema = z.object({
   /** The only pull request whose comments may send commands to the rollout. */
   pullRequest: countSchema.nullable(),
   /**
-   * The cluster's name in reports, whichever run writes them. Unset if the cluster has no name. The input's pattern is
-   * not enforced here, so that a name which a later version allows cannot prevent a rollout from being finished.
+   * The cluster's name, so that every run uses the same name in its reports. Unset if the cluster has no name. The
+   * schema is looser than the input's validation on purpose: a later version of the action may allow more names, and
+   * this version must still be able to finish its rollouts.
    */
   cluster: z.string().min(1).max(100).exactOptional(),
-  /** All clusters of the release, grouped by wave. If unset, this cluster gets its own report. */
+  /**
+   * All clusters of a multi-cluster release, grouped by wave, for a combined report. If unset, this cluster gets its
+   * own report.
+   */
   clusters: z.array(z.array(textSchema)).exactOptional(),
-  /** All Deployments that the commit releases, as `namespace/name`. If unset, this Deployment gets its own report. */
+  /**
+   * All Deployments that the commit releases, as `namespace/name`, for a combined report. If unset, this Deployment
+   * gets its own report.
+   */
   services: z.array(textSchema).exactOptional(),
   /** The `environment` input. Unset if the user set none. */
   environment: textSchema.exactOptional(),
@@ -337,29 +350,35 @@ const timingsSchema = z.object({
   /** How long the data plane may need to apply a route change that the router does not confirm. */
   settleMs: durationSchema,
   /**
-   * How long the canary's new route entry must remain before the first weight is set, in case a controller reverts it.
-   * It is at least `settleMs`.
+   * How long the rollout waits between adding the canary's backend to the route and setting the first weight. The wait
+   * shows whether a GitOps controller reverts the change. It is at least `settleMs`.
    */
   standMs: durationSchema,
-  /** The time between two samples of a counter. */
+  /**
+   * The interval at which the request counters get a new sample. It is the scrape interval, unless the counters come
+   * from a faster source.
+   */
   counterMs: pollIntervalSchema,
   /** The time between two queries of the metrics that count requests. */
   sampleMs: pollIntervalSchema,
   /**
-   * The length of four scrape intervals. It is the minimum query window, and a query waits until that much time is
-   * available.
+   * The length of four scrape intervals. It is the query window outside of steps. During a step, the window grows with
+   * the time at the current weight, up to the step's interval or this length, whichever is longer.
    */
   minWindowMs: durationSchema,
   /** How long each step is analysed when traffic shifts back to the updated stable. */
   returnMs: durationSchema,
-  /** The time between two polls of the cluster during a step. It follows from the budget of API requests. */
+  /**
+   * The time between two polls of the cluster during a step. It is chosen so that polling stays within the action's
+   * limit of API requests per minute.
+   */
   observeMs: pollIntervalSchema,
 });
 export type Timings = Infer<typeof timingsSchema>;
 
 const ratioSchema = z.number().min(0).max(1);
 const historySchema = z.object({
-  /** The length of stable's history. */
+  /** The length of the period before the rollout for which stable's metrics were read. */
   ms: durationSchema,
   requestsPerSecond: countSchema,
   failureRatio: ratioSchema,
@@ -368,8 +387,8 @@ export type StableHistory = Infer<typeof historySchema>;
 
 const calibrationSchema = z.object({
   /**
-   * True if stable's history was too short to estimate the dispersion. `phi` is then a lower bound, and the estimate is
-   * refined during the steps.
+   * True if stable had too little data from before the rollout to estimate how bursty its failures are. The dispersion
+   * factor `phi` is then a lower bound, and the estimate is refined during the steps.
    */
   learns: flagSchema,
   /**
@@ -379,8 +398,8 @@ const calibrationSchema = z.object({
   /** The factor by which the canary's failure rate may exceed stable's. */
   tolerance: z.number().min(1).max(1e6),
   /**
-   * For a latency metric, the histogram bounds that are analysed, in ascending order except that an SLO's bound comes
-   * first. It is empty for an error metric.
+   * For a latency metric, the histogram bucket boundaries at which slow requests are counted. They are in ascending
+   * order, except that an SLO's boundary comes first. The list is empty for an error metric.
    */
   bounds: z.array(z.number().finite()).max(50),
   /** This metric's weight in the combined evidence of all metrics that can fail the rollout. */
@@ -402,8 +421,8 @@ const analysisSchema = z.object({
   /** The minimum number of canary requests that a step needs. */
   minRequests: countSchema,
   /**
-   * True if a step with too little traffic for `minRequests` may end anyway. The last step then needs that many
-   * requests in total. If unset, each step waits for them.
+   * True if a step may end with fewer than `minRequests` canary requests when traffic is low. The canary must then
+   * reach that number over all steps, before the last one ends. If unset, each step waits for that many requests.
    */
   carriesOver: flagSchema,
   /**
@@ -424,15 +443,15 @@ const analysisSchema = z.object({
   metrics: z.record(textSchema, calibrationSchema),
 });
 /**
- * The settings that turn evidence into a verdict. They are fixed before the first request, because the test's false
- * positive guarantee depends on that.
+ * The settings that turn the statistical evidence into a verdict on the canary. They are fixed before the canary's
+ * first request, because the test's limit on false positives only holds if they do not depend on the data.
  */
 export type PlannedAnalysis = Infer<typeof analysisSchema>;
 
 const directScrapeSchema = z.object({ metrics: z.array(textSchema).max(1000), how: textSchema });
 /**
- * The metrics for which the action also scrapes the pods directly by default. `how` is a clause that describes the
- * endpoint, or explains why no metric is scraped.
+ * The metrics that the action scrapes directly from the pods by default, in addition to querying the metrics provider.
+ * `how` is a clause that describes the pods' metrics endpoint, or explains why no metric is scraped.
  */
 export type DirectScrape = Infer<typeof directScrapeSchema>;
 
@@ -472,8 +491,8 @@ export const planSchema = z.object({
   /** When stable is updated. With `last-step`, it is updated in place while the canary keeps its last weight. */
   promoteAt: promoteAtSchema,
   /**
-   * The metrics that are also scraped directly from the pods by default. Unset if the `scrape` input decides that, or
-   * if no metric counts requests.
+   * The metrics that the action scrapes directly from the pods by default, in addition to querying the metrics
+   * provider. Unset if the user set the `scrape` input, or if no metric counts requests.
    */
   ahead: directScrapeSchema.exactOptional(),
   /**
@@ -496,8 +515,8 @@ export interface Plan extends Infer<typeof planSchema> {
   /** The external controller that runs the release. Unset if this action runs it. This field is not saved. */
   readonly engine?: PlannedController;
   /**
-   * True if the Helm chart contains the route or the autoscaler. It is set during pre-flight, before the plan has its
-   * `application`, and is saved as `application.helm.ownsRoute`.
+   * True if the Helm chart contains the route or the autoscaler. Pre-flight checks need this before the plan has its
+   * `application` field, where the same fact is saved as `application.helm.ownsRoute`.
    */
   readonly yieldsToHelm?: true;
 }

@@ -5,12 +5,12 @@ import { listContainerStatuses } from '../kube/objects/pods.ts';
 import { asString } from '../util/shape.ts';
 import type { TrackedPod } from './pods-state.ts';
 
-/** The name of the pod analysis in `preset` and in reports. */
+/** The name under which the analysis of pod restarts and failing probes appears in `preset` and in reports. */
 export const PODS_METRIC_NAME = 'pods';
 
 /**
- * The maximum number of pods that are tracked for each version. The limit exists because they are saved in the rollout
- * state.
+ * The maximum number of pods whose restarts and readiness are tracked for each version. The tracked pods are saved in
+ * the rollout state, so the limit keeps that state small.
  */
 export const MAX_TRACKED_PODS = 200;
 
@@ -34,7 +34,8 @@ export const mayPodBeRunning = (pod: KubeObject): boolean =>
   !['Failed', 'Succeeded'].includes(asBuiltInKind('Pod', pod).status?.phase ?? '');
 
 /**
- * False for a pod that was deleted, evicted or shut down with its node. Such a pod is no evidence about its version.
+ * False for a pod that was deleted, evicted or shut down with its node. Such a disruption is not the fault of the pod's
+ * version, so it must not count against it.
  */
 const isPodUndisrupted = (pod: KubeObject): boolean =>
   pod.metadata.deletionTimestamp === undefined &&
@@ -45,8 +46,8 @@ const isPodUndisrupted = (pod: KubeObject): boolean =>
 const NORMAL_STARTUP_REASONS: readonly string[] = ['ContainerCreating', 'PodInitializing'];
 
 /**
- * Returns why a container fails to start, or null. The kubelet alternates between a failure and its back-off, so both
- * are reported under the back-off's name.
+ * Returns why a container fails to start, or null. The kubelet alternates between a failure and its back-off, such as
+ * `ErrImagePull` and `ImagePullBackOff`, so both are reported under the back-off's name.
  */
 const findContainerFailureReason = ({ state, lastState, ready }: ContainerStatus): string | null => {
   const waitingReason = asString(state?.waiting?.reason);
@@ -82,8 +83,9 @@ export const readPodHealth = (pods: readonly KubeObject[]): readonly PodHealth[]
     .map((pod) => {
       const { metadata, status } = asBuiltInKind('Pod', pod);
       const containers = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];
-      // `ContainersReady` is preferred, because losing a node clears only the `Ready` condition of its pods (Kubernetes
-      // 1.36.3, `MarkPodsNotReady` in pkg/controller/util/node/controller_utils.go).
+      // The `ContainersReady` condition is used in preference to `Ready`, so that a lost node does not look like a
+      // failing readiness probe. Losing a node clears only the `Ready` condition of its pods (Kubernetes 1.36.3,
+      // `MarkPodsNotReady` in pkg/controller/util/node/controller_utils.go).
       const readyCondition = findStatusCondition(status, 'ContainersReady') ?? findStatusCondition(status, 'Ready');
       return {
         name: metadata.name,

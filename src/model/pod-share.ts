@@ -5,8 +5,8 @@ import { ALL_TRAFFIC, type BasisPoints, ok, problem, type Result } from '../util
 export const DEFAULT_REPLICA_WEIGHTS: readonly BasisPoints[] = [500, 1000, 2000, 5000];
 
 /**
- * Returns the canary's share of all pods. It is rounded down, so that converting the share back gives the same number
- * of pods.
+ * Returns the canary's share of all pods as a weight. It is rounded down, because `countCanaryPodsForWeight` rounds up
+ * and must get the same number of pods back.
  */
 export const computePodShare = (canaryPods: number, stablePods: number): BasisPoints =>
   canaryPods === 0 ? 0 : Math.floor((ALL_TRAFFIC * canaryPods) / (canaryPods + stablePods));
@@ -18,7 +18,10 @@ export const computePodShare = (canaryPods: number, stablePods: number): BasisPo
 export const countCanaryPodsForWeight = (weight: BasisPoints, stablePods: number): number | null =>
   weight >= ALL_TRAFFIC ? null : Math.ceil((weight * stablePods) / (ALL_TRAFFIC - weight));
 
-/** A step of a replica-based split. It replaces all configured steps that need the same number of canary pods. */
+/**
+ * A step of a rollout that splits traffic by pod count (`route: replicas`). Configured steps that need the same number
+ * of canary pods are merged into one such step.
+ */
 export interface ReplicaStep {
   /** The weight that the user configured. If several steps were merged, it is the last of their weights. */
   readonly asked: BasisPoints;
@@ -29,8 +32,8 @@ export interface ReplicaStep {
 }
 
 /**
- * Converts ascending weights into the steps that are possible with this many stable pods. Returns an error message if a
- * weight cannot be reached.
+ * Converts ascending weights into steps for `route: replicas`, where only whole canary pods can be added next to
+ * stable's. Returns an error message if a weight cannot be reached.
  */
 export const toReplicaSteps = (
   weights: readonly BasisPoints[],
@@ -58,8 +61,8 @@ export const toReplicaSteps = (
 };
 
 /**
- * Returns a message if a single canary pod would get more than twice the first weight, or null otherwise. The message
- * states how many stable pods that weight needs.
+ * Returns a message if even a single canary pod would get more than twice the traffic that the first weight asks for,
+ * or null otherwise. The message states how many stable pods that weight needs.
  */
 export const findCoarseFirstWeightProblem = (firstWeight: BasisPoints, stablePods: number): string | null => {
   const minCanaryPods = countCanaryPodsForWeight(1, stablePods) ?? 1;

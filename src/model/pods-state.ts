@@ -11,7 +11,10 @@ const trackedPodSchema = z.object({
   changed: textSchema,
   /** The number of restarts since the pod was first seen ready. */
   restarted: countSchema,
-  /** True if the pod has been counted as not ready. A restart may later turn out to be the cause. */
+  /**
+   * True if the pod's current loss of readiness has been counted as a readiness failure. If a restart follows, that
+   * count is taken back, so that one crash is not counted twice.
+   */
   isDown: z.boolean(),
 });
 /** A pod's readiness and restart counts at the last poll. */
@@ -32,7 +35,10 @@ export type PodFailureCounts = Infer<typeof podFailureCountsSchema>;
 export const podsStateSchema = z.object({
   /** When the pods were last read. */
   at: instantSchema,
-  /** True if a change since the last read requires another one. */
+  /**
+   * True if the number of ready canary pods has changed since the pods were last read, so that the next poll must read
+   * them again.
+   */
   isDue: z.boolean(),
   stable: podFailureCountsSchema,
   canary: podFailureCountsSchema,

@@ -3,8 +3,8 @@ import type { TimeBuckets } from './buckets.ts';
 import type { QueryLanguage } from './query-language.ts';
 
 /**
- * How a query's result is used. `requests` and `failures` return a count for each time bucket, and a `query` returns
- * one value for each.
+ * How the result of a query to a metrics provider is used. A metric's `requests` and `failures` queries return a
+ * `count` for each time bucket. A `query` metric returns one `value` for each time bucket.
  */
 export type QueryUse = 'count' | 'value';
 
@@ -21,8 +21,8 @@ export type ProviderSettings = Readonly<Record<string, string>>;
 export interface ProviderSetting {
   readonly example: string;
   /**
-   * The pattern that the value must match. The value is inserted into URLs and queries unescaped, so the pattern must
-   * allow no character that is syntax there.
+   * The pattern that the setting's value must match. The value is inserted into URLs and queries unescaped, so the
+   * pattern must not allow any character that has a special meaning in them.
    */
   readonly form: RegExp;
   /** The default value. If unset, the setting is required. A default of '' makes it optional. */
@@ -31,7 +31,7 @@ export interface ProviderSetting {
 
 /**
  * Describes a metrics vendor, as far as that is needed to validate a workflow's inputs. `bucketMs` and `delayMs` are
- * the defaults.
+ * the vendor's defaults for the `bucket` and `delay` keys of `store-settings`.
  */
 export interface ProviderKind extends TimeBuckets {
   /** The value of the `store` input that selects this provider. */
@@ -57,8 +57,8 @@ export interface ProviderKind extends TimeBuckets {
   /** The HTTP headers that the provider requires on every request. */
   readonly headers?: readonly string[];
   /**
-   * The cloud login that the provider implies (`cloud`). `service` and `resource` name the target of the credentials,
-   * if the URL does not reveal it.
+   * How to log in to the metrics provider. `cloud` is the cloud whose credentials it uses. `service` (for AWS) and
+   * `resource` (for Azure) name what the credentials are for, if that cannot be derived from the URL.
    */
   readonly login?: {
     readonly cloud?: 'aws' | 'google' | 'azure';

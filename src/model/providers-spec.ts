@@ -13,12 +13,18 @@ export interface SourcesSpec {
   readonly scrapeOff?: true;
   /** How to scrape the router's own pods, which are found through their Service. */
   readonly scrapeRouter: RouterScrapeSpec | null;
-  /** A metrics provider that reports counts in time buckets. Unset if none is configured. */
+  /**
+   * A metrics provider, such as CloudWatch, that reports request counts in fixed time buckets instead of cumulative
+   * counters. Unset if none is configured.
+   */
   readonly store?: ProviderSpec;
   readonly web?: WebSpec;
 }
 
-/** A metrics provider with time buckets. It has the same connection settings as Prometheus. */
+/**
+ * The settings of a metrics provider, such as CloudWatch, that reports counts in fixed time buckets. It has the same
+ * connection settings as Prometheus.
+ */
 export interface ProviderSpec extends PrometheusSpec, TimeBuckets {
   readonly name: string;
   readonly settings: Readonly<Record<string, string>>;

@@ -5,16 +5,22 @@ import { findPlaceholders, findUnclosedPlaceholders, isPlaceholder, type Placeho
 export interface QueryLanguage {
   /** The characters that open and close a string. */
   readonly quotes: string;
-  /** Formats a name for use outside of quotes. Unset if an unquoted name would be parsed as syntax. */
+  /**
+   * Formats a Kubernetes name for a placeholder that is not inside quotes. Unset if the query language would misread an
+   * unquoted name, for example its hyphen as an operator.
+   */
   readonly formatUnquoted?: (name: string) => string;
   /** How the language writes regular expressions. Unset if it has none. */
   readonly pattern?: {
     /**
-     * Matches the start of a query that ends inside a regular expression. Its last capture group is the regular
-     * expression so far.
+     * Matches the query text before a placeholder if the placeholder is inside a regular expression. The last capture
+     * group is the part of that regular expression before the placeholder.
      */
     readonly within: RegExp;
-    /** True if the language matches a regular expression against the whole name. Otherwise anchors are added. */
+    /**
+     * True if the query language anchors regular expressions itself, so that they must match the whole value. Otherwise
+     * the action adds `^` and `$` when it fills in a placeholder.
+     */
     readonly isWhole: boolean;
     readonly example: string;
   };
@@ -23,12 +29,13 @@ export interface QueryLanguage {
    */
   readonly barePods?: (expression: string) => string;
   /**
-   * Matches the start of a query that ends at a substring match, where `checkout` would also find `checkout-canary`.
+   * Matches the query text before a placeholder if the placeholder is used in a substring search. There, stable's name
+   * `checkout` would also find `checkout-canary`.
    */
   readonly partly?: RegExp;
   /**
-   * Matches the start of a query, with its strings blanked, that ends inside a string with the language's own `{{…}}`
-   * templates.
+   * Matches the query text before a `{{…}}` that belongs to the query language's own templates, such as LogQL's
+   * `line_format`, and is not a placeholder. Quoted strings in that text have been replaced with `_` characters.
    */
   readonly templates?: RegExp;
   /** True if the language supports the `{{target-group}}` placeholder. */
@@ -38,8 +45,8 @@ export interface QueryLanguage {
 export const TARGET_GROUP_PLACEHOLDER = 'target-group';
 
 /**
- * Replaces every quoted string with `_` characters of the same length. Keywords keep their offsets, and none is found
- * inside a string.
+ * Replaces every quoted string in a query with `_` characters of the same length. A search for keywords in the result
+ * finds them at their original offsets, and never inside a string.
  */
 export const blankQuotedStrings = (text: string, quotes: string): string => {
   if (quotes === '') return text;
@@ -96,15 +103,18 @@ const LEADING_WILDCARD_PATTERN = /^[-_]?[*%]/;
 const OPEN_ENDED_REGEX_PATTERN = /^\)?[-_]?\(?(?:\.[*+]|\[|\\+[wS])|^-["'`/]/;
 
 /**
- * Matches a character that cannot continue a name. A prefix or substring match that ends with it still finds only the
- * whole name.
+ * Matches a delimiter, such as `.` or `/`, directly after a placeholder. With it, a prefix or substring search for
+ * `checkout` cannot also find `checkout-canary`.
  */
 const NAME_DELIMITER_PATTERN = /^(?:[./:,]|\\"|\s+["'`])/;
-/** Matches an opening quote that directly follows an operator which compares literally. */
+/**
+ * Matches text that ends with a non-regex comparison operator (such as `=`, `:` or `like`) and an opening quote. A
+ * regular expression in that string would be compared as plain text.
+ */
 const LITERAL_COMPARISON_PATTERN = /(?:(?<![~|])[=:]|\blike)\s*["'`]$/i;
 /**
- * The placeholders whose value differs between the versions. The canary's value contains a hyphen, which is an operator
- * outside of quotes.
+ * The placeholders whose value differs between stable and the canary. The canary's value contains a hyphen, as in
+ * `checkout-canary`, which a query language may read as an operator unless it is quoted.
  */
 const VERSION_SPECIFIC_PLACEHOLDERS = ['deployment', 'service'];
 
@@ -126,8 +136,8 @@ export const findPlaceholderError = (language: QueryLanguage, text: string, use:
 };
 
 /**
- * Returns why a placeholder probably does not have the intended effect, or null. This is only a warning, because the
- * surrounding query is not parsed.
+ * Returns a warning if a placeholder probably does not have the intended effect at its position in the query, or null.
+ * The query is not fully parsed, so the guess may be wrong and is never an error.
  */
 export const findPlaceholderWarning = (language: QueryLanguage, text: string, use: PlaceholderUse): string | null => {
   const { before, after, isQuoted, pattern } = getPlaceholderContext(language, text, use);
@@ -151,8 +161,8 @@ export const findPlaceholderWarning = (language: QueryLanguage, text: string, us
 };
 
 /**
- * The characters allowed in Kubernetes names and target groups, and in the regular expression for pods. None of them
- * ends a string in any query language.
+ * The characters that a placeholder's value may contain: one pattern for Kubernetes names and AWS target groups, and
+ * one for the regular expression of `{{pods}}`. None of them can end a quoted string in any query language.
  */
 const SAFE_NAME_PATTERN = /^[\w./-]*$/;
 const SAFE_PODS_REGEX_PATTERN = /^[\w.()|[\]{}-]+$/;
@@ -176,8 +186,8 @@ const formatPlaceholderValue = (
 };
 
 /**
- * Fills in the placeholders of a query for a metrics provider. The query may come from a saved state, so it is
- * validated again.
+ * Fills in the placeholders of a query for a metrics provider. The placeholders are validated again here, because the
+ * query may come from the saved rollout state instead of from validated inputs.
  */
 export const bindProviderQuery = (
   language: QueryLanguage,

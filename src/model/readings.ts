@@ -17,7 +17,10 @@ export interface ScrapeReading {
   readonly from: Ms;
   readonly to: Ms;
   readonly requests: number;
-  /** For each stream of the metric, the number of failed requests, or of requests slower than the stream's bound. */
+  /**
+   * The number of bad requests between the two scrapes. An error metric has one entry, for failed requests. A latency
+   * metric has one for each analysed histogram bucket boundary, for the requests that were slower.
+   */
   readonly failures: readonly number[];
   readonly counts: RouteCounts;
 }

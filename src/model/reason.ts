@@ -82,7 +82,7 @@ export const reasonSchema = z.object({
   text: textSchema,
   /** The name of the metric that failed or had no data. */
   metric: textSchema.nullable(),
-  /** The signal of a preset that caused the failure. */
+  /** The additional check of a metrics preset, such as `client-errors` or `per-route`, that caused the failure. */
   cause: z.enum(PRESET_FAILURE_CAUSES).exactOptional(),
   /** With the code `superseded`, true if the newer release requests the version that stable already runs. */
   isRevert: flagSchema,

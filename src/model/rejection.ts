@@ -13,8 +13,8 @@ export const buildRejection = (code: ReasonCode, text: string, subject: ReleaseS
 });
 
 /**
- * Rejects a run whose kubeconfig gives no usable cluster connection. If the cause is known, `advice` keeps the user
- * from debugging the network.
+ * Rejects a run whose kubeconfig gives no usable cluster connection. If the cause is known, `advice` tells the user how
+ * to fix the kubeconfig, so that the error is not mistaken for a network problem.
  */
 export const buildKubeconfigRejection = (problem: {
   readonly rule: RuleId;

@@ -139,8 +139,8 @@ const stageSchema = z.object({
     z.object({ kind: z.literal('done'), at: instantSchema }),
   ]),
   /**
-   * True if the last poll started after this stage began and after its write got a response. The order of events
-   * decides this, not their timestamps.
+   * True if the last poll of the cluster reflects this stage: it started after the stage began, and after the stage's
+   * write got a response. This is tracked by the order of events, not by comparing timestamps.
    */
   isSeen: z.boolean().default(false),
   /** How often the stage's write has failed or had to be repeated. */
@@ -156,8 +156,8 @@ const stageSchema = z.object({
   /** The part of the step's interval that has elapsed, excluding waits. */
   heldMs: elapsedSchema,
   /**
-   * The time up to which `heldMs` was counted. In a stage that runs application tasks, it is the time of their last
-   * response.
+   * The time up to which the step's elapsed time (`heldMs`) has been counted. In a stage that runs an application's
+   * tasks, such as a Helm upgrade, it is the time at which they last reported a result.
    */
   countedUntil: instantSchema,
 });
@@ -174,12 +174,12 @@ export type WorkloadStage =
   /** Deploys the previous version again, to replace the canary revision. */
   | { readonly kind: 'withdraw' }
   | { readonly kind: 'update-stable' }
-  /** If stable has the new version, restores its old images or the pod template with this hash. */
+  /** If stable has the new version, restores its old `images`, or its old pod template, whose hash is `template`. */
   | { readonly kind: 'revert-stable'; readonly images: readonly ContainerImage[]; readonly template: string }
   | { readonly kind: 'remove-canary' }
   /**
-   * Restores the replica count of the user's own canary Deployment. Its images are reset to the original ones
-   * (`found`), or stay at the new version (`released`).
+   * Restores the replica count of a canary Deployment that the user provided. With `images: 'found'` it also gets its
+   * original images back, and with `'released'` it keeps the new version.
    */
   | { readonly kind: 'give-back'; readonly images: 'found' | 'released' }
   | { readonly kind: 'remove-service' }
@@ -197,7 +197,8 @@ export type WorkloadStage =
 export type WriteIntent =
   | { readonly kind: 'claim' }
   /**
-   * Writes only the holder's fencing token, because a takeover past the point of no return must not re-enable rollback.
+   * Writes this run's fencing token on the rollout's objects, but not the token that the rollback patch tests. It is
+   * used when a run takes over past the point of no return, where rollback must stay disabled.
    */
   | { readonly kind: 'hold' }
   /** Starts the watchdog Job, which returns traffic to stable if the runner dies. */
@@ -207,7 +208,10 @@ export type WriteIntent =
   | { readonly kind: 'traffic'; readonly want: Traffic }
   | { readonly kind: 'way-back' }
   | { readonly kind: 'last-resort' }
-  /** Removes the rollback tokens, starting with the canary Service's. This is the point of no return. */
+  /**
+   * Removes the fencing tokens that the rollback patch tests, starting with the canary Service's, so that the patch can
+   * no longer apply. This is the point of no return.
+   */
   | { readonly kind: 'commit' }
   | { readonly kind: 'restore-route' }
   | { readonly kind: 'unclaim' };
@@ -249,7 +253,10 @@ const stepRecordSchema = z.object({
   endedAt: instantSchema.nullable(),
   /** How long the weight was held, excluding waits. */
   heldMs: elapsedSchema,
-  /** The verification level that the step's weight reached, or null if it was not verified. */
+  /**
+   * How far the step's weight was confirmed, from merely written to confirmed by metrics. It is null if the weight was
+   * not verified.
+   */
   verification: verificationLevelSchema.nullable(),
   /** The canary's measured share of the traffic, in basis points. */
   observedShare: z.number().nullable(),
@@ -264,13 +271,16 @@ const trafficStateSchema = z.object({
   wanted: trafficSchema,
   /** The traffic split that was last verified. */
   verified: trafficSchema.nullable(),
-  /** The verification level that the last verified traffic split reached. */
+  /** How far the last verified traffic split was confirmed, such as by the route's status or by metrics. */
   rung: verificationLevelSchema.nullable(),
   /** When the canary could first receive a user's request, or null if it never could. */
   firstAt: instantSchema.nullable(),
   /** When the rollback patch, which returns traffic to stable, was first sent. */
   wayBackSentAt: instantSchema.nullable(),
-  /** When the rollback patch succeeded. With `route: replicas`, it is moved to when the canary's pods were gone. */
+  /**
+   * When the patch that returns traffic to stable succeeded. With `route: replicas`, this is later replaced by the time
+   * at which the canary's pods were gone.
+   */
   wayBackDoneAt: instantSchema.nullable(),
   /** How often the rollback patch was rejected. */
   wayBackRefusals: countSchema,
@@ -303,9 +313,12 @@ export const rolloutSchema = z.object({
   steps: z.array(stepRecordSchema).max(1000),
   /** The reasons why the rollout is waiting at the moment. */
   waits: z.array(waitSchema).max(1000),
-  /** The total time by which suspicious metrics have extended the steps. The total has a limit. */
+  /**
+   * The total time by which steps were extended because a metric looked worse for the canary without failing. The total
+   * has a limit.
+   */
   suspectedMs: elapsedSchema,
-  /** The time up to which `suspectedMs` was counted. */
+  /** The time up to which the extension of steps by suspicious metrics (`suspectedMs`) has been counted. */
   suspectedUntil: instantSchema,
   /** Why the rollout is rolling back, has halted or has ended. It is null while the rollout proceeds normally. */
   reason: reasonSchema.nullable(),
@@ -314,8 +327,8 @@ export const rolloutSchema = z.object({
   /** When the last poll of the cluster finished, whether or not it succeeded. */
   lookedAt: instantSchema,
   /**
-   * The point of no return: when the removal of the rollback tokens was requested. From then on, traffic is never
-   * returned automatically to a version without ready endpoints.
+   * When the rollout passed the point of no return, by requesting the removal of the fencing tokens that the rollback
+   * patch needs. From then on, traffic is never returned automatically to a version without ready endpoints.
    */
   committedAt: instantSchema.nullable(),
   startedAt: instantSchema,
@@ -324,7 +337,10 @@ export const rolloutSchema = z.object({
   warnings: z.array(textSchema).max(1000),
   /** True once the warning about decreasing counters has been added, so that it appears only once. */
   countersFell: z.literal(true).exactOptional(),
-  /** True once the route has been restored a second time. There is no third attempt. */
+  /**
+   * True once the route has been restored a second time, because the canary's backend reappeared in it. There is no
+   * third attempt.
+   */
   restoredAgain: z.literal(true).exactOptional(),
   /**
    * The pre-flight warnings from the start of the rollout. Unset in a state from a version of the action that did not
@@ -342,8 +358,9 @@ export const rolloutSchema = z.object({
     .max(1000)
     .exactOptional(),
   /**
-   * Set while the rollout is paused. The weight stays, and is still analysed while a job runs. `by` names the cause,
-   * such as `octocat`, `until: 20` or `the cancelled run`, and is untrusted text.
+   * Set while the rollout is paused. The canary keeps its weight, and its metrics are still analysed as long as a job
+   * is running. `by` names the cause of the pause, such as `octocat`, `until: 20` or `the cancelled run`, and is
+   * untrusted text.
    */
   paused: z.object({ by: textSchema, since: instantSchema }).nullable(),
   /** The approval of the current step: when it was requested (`since`), and who gave it (`by`). */
@@ -355,7 +372,10 @@ export const rolloutSchema = z.object({
    * takes effect only once.
    */
   asked: z.array(recordedCommandSchema).max(1000),
-  /** True once the rollout has stopped at `until`. When it is resumed, it continues past that point. */
+  /**
+   * True once the rollout has paused at the point that the `until` input names. When it is resumed, it continues past
+   * that point.
+   */
   untilReached: z.boolean(),
   /** For a halted or paused rollout, the phase in which a command or a new run resumes it. */
   reopensAs: openPhaseSchema.nullable(),
@@ -364,7 +384,8 @@ export const rolloutSchema = z.object({
    */
   held: z.object({ since: instantSchema, until: instantSchema }).nullable().exactOptional(),
   /**
-   * Why the rollout halted past the point of no return. It is set while the job that reopened the halted rollout runs.
+   * Why the rollout halted past the point of no return. It is set only while a later job is working on that halted
+   * rollout.
    */
   haltedBy: reasonSchema.exactOptional(),
   /** The image digests that the canary analysis began with. Unset until a canary pod has been seen ready. */
@@ -372,8 +393,8 @@ export const rolloutSchema = z.object({
   /** When the raised `minReplicas` of stable's autoscaler must be written. Unset if no such write is pending. */
   resizeAt: instantSchema.exactOptional(),
   /**
-   * True while a promotion is being undone past the point of no return. Traffic returns to a stable without the new
-   * version, nothing is analysed, and the rollout ends as rolled back.
+   * True while a promotion is being undone past the point of no return. Traffic returns to stable, which runs the old
+   * version. Nothing is analysed, and the rollout ends as rolled back.
    */
   undoes: z.boolean(),
   /**
@@ -384,8 +405,8 @@ export const rolloutSchema = z.object({
   /** The periods in which no job analysed the metrics, because the job had ended on purpose or its runner was lost. */
   unwatched: z.array(z.object({ from: instantSchema, to: instantSchema })).max(1000),
   /**
-   * The requests that still reached stable while the canary had all routed traffic. It is null if they were not
-   * counted.
+   * The requests that bypassed the route: they still reached stable while the route sent all traffic to the canary. It
+   * is null if they were not counted.
    */
   outside: bypassCountSchema.nullable(),
   /** The total time that the rollout was paused between jobs. It does not count towards `timeout`. */
@@ -405,13 +426,22 @@ export const rolloutSchema = z.object({
   load: loadStateSchema.exactOptional(),
   /** The restarts and failing probes of both versions. Unset until the pods have been read. */
   pods: podsStateSchema.exactOptional(),
-  /** The progress of a whole application's tasks. Unset until a task has run. */
+  /**
+   * The progress of the tasks, such as a Helm upgrade or a migration, that release the rest of the application. Unset
+   * until a task has run.
+   */
   application: applicationProgressSchema.exactOptional(),
-  /** The effects in progress. The list is always saved empty. */
+  /**
+   * The writes, polls, timers and other effects that have been started and have not ended yet. The list is always saved
+   * empty.
+   */
   open: widenSchemaType<readonly Effect[]>(z.tuple([])),
-  /** The id for the next effect. */
+  /** The id for the next effect (a write, poll or timer) that the state machine starts. */
   nextEffect: countSchema,
-  /** A counter that increases with every change that must be saved before the next forward write. */
+  /**
+   * The version number of the rollout's state. It increases with every change that must be saved before the next write
+   * that advances the rollout. Rollback writes do not wait for the save.
+   */
   revision: countSchema,
   /** The last `revision` that was saved. */
   savedRevision: countSchema,
@@ -428,7 +458,10 @@ export type UnanalysedPeriod = Rollout['unwatched'][number];
 
 // --- events and effects -----------------------------------------------------
 
-/** The result of running part of an application's step. The write is repeated once this progress has been saved. */
+/**
+ * The result of running some of the tasks that release the rest of an application, such as a Helm upgrade. The
+ * remaining tasks run once this progress has been saved.
+ */
 export interface ApplicationAdvance {
   readonly progress: ApplicationProgress;
   readonly waitingFor: string | null;
@@ -468,8 +501,8 @@ export type RolloutEvent = { readonly now: Ms } & (
 );
 
 /**
- * An action that the reconciler must perform, such as a write, a poll or a timer. An effect is opened once, has an id,
- * and ends with the event that carries this id.
+ * An action that the state machine asks the reconciler to perform, such as a write, a poll or a timer. Each effect is
+ * started once, and ends with the event that carries its id.
  */
 export type Effect = { readonly id: number; readonly since: Ms } & (
   | {
@@ -477,8 +510,8 @@ export type Effect = { readonly id: number; readonly since: Ms } & (
       readonly intent: WriteIntent;
       readonly lane: 'forward' | 'way-back';
       /**
-       * True if the stage ended while this write was in flight. During a rollback, the write's response causes the
-       * rollback patch to be sent again.
+       * True if the stage ended while this write was in flight. Such a write may land after the rollback patch and undo
+       * it, so during a rollback the patch is sent again once this write gets its response.
        */
       readonly superseded: boolean;
     }
@@ -498,7 +531,10 @@ export type Effect = { readonly id: number; readonly since: Ms } & (
   | { readonly kind: 'load'; readonly share: number }
   /** Starts, finds, polls or cancels the run of a workflow check. */
   | { readonly kind: 'workflow'; readonly file: string; readonly step: number; readonly cancels: boolean }
-  /** Removes the annotation of a command that has been handled and saved. */
+  /**
+   * Removes the annotation through which a user sent a command, once the command has been handled and recorded in the
+   * saved state.
+   */
   | { readonly kind: 'acknowledge'; readonly command: RolloutCommand }
   | { readonly kind: 'wake'; readonly at: Ms }
 );

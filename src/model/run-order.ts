@@ -2,7 +2,7 @@
 
 /**
  * A run's position among the runs of its workflow. A run triggered by `workflow_run` takes the position of the run that
- * triggered it, because its own number only shows which build finished first.
+ * triggered it, such as a build. Its own run number only shows which build finished first, not which one is newer.
  */
 export interface RunOrder {
   /**
@@ -59,13 +59,16 @@ export const classifyRunOrder = (run: RunAttempt, other: RunAttempt): 'in-order'
   return isWorkflowRerun(run) || getTriggerEventName(run.order) === 'workflow_dispatch' ? 'deliberate' : 'late';
 };
 
-/** The GitHub events that each bring a new version, so that a later run has a release of its own. */
+/**
+ * The GitHub events for which every workflow run releases a new version. A command from a later run is therefore meant
+ * for that run's own rollout, not for an earlier one.
+ */
 const VERSION_EVENTS: ReadonlySet<string> = new Set(['push', 'merge_group', 'release']);
 
 /**
- * True if a command from a job of `run` is meant for a different rollout than the one that `owner` started. This
- * applies only to runs of the same workflow and event. Other workflows, comments and later manual dispatches act on
- * whichever rollout is in progress.
+ * True if a command from a job of workflow run `run` must not act on the rollout that run `owner` started, because it
+ * is meant for another rollout. That is possible only if both runs have the same workflow and event. Commands from
+ * other workflows, from comments and from later manual dispatches act on whichever rollout is in progress.
  */
 export const isCommandForAnotherRollout = (run: RunAttempt, owner: RunAttempt): boolean => {
   const distance = computeRunDistance(run, owner) ?? 0;

@@ -40,7 +40,10 @@ export const parseSeriesLabels = (id: string): ReadonlyMap<string, string> =>
 export type Sample = {
   readonly metric: string;
   readonly arm: VersionRole;
-  /** True if the pods were also scraped directly. The next poll then returns new data, however soon it happens. */
+  /**
+   * True if the sample includes a direct scrape of the pods. The next poll then returns new data however soon it
+   * happens, because it scrapes them again.
+   */
   readonly isAhead?: true;
   /** The recent generated requests, which the sample's counters may include. Unset if the plan has no `load`. */
   readonly generated?: readonly GeneratedRequest[];
@@ -52,11 +55,14 @@ export type Sample = {
       readonly kind: 'value';
       readonly value: number;
       readonly at: Ms;
-      /** A clause that describes an assumption which was needed to get a value. Unset if there was none. */
+      /**
+       * A clause that explains an assumption behind the value, such as that a missing failure series counts as zero
+       * failures. Unset if no assumption was needed.
+       */
       readonly assumed?: string;
       /**
-       * The result of the query with shortened ranges (`cut`). Unset if there is no such query, or if it excludes no
-       * data.
+       * The result of the same query with its PromQL ranges shortened to exclude data from before the analysed period.
+       * Unset if no range was shortened, or if there was no earlier data to exclude.
        */
       readonly cut?: Sample;
     }
@@ -65,8 +71,8 @@ export type Sample = {
 );
 
 /**
- * A query whose ranges were shortened so that none starts before `at`. `earlier` has the range selectors for the
- * excluded part, which ends at `at`.
+ * A PromQL query whose ranges were shortened so that none starts before `at`, where the analysed period begins.
+ * `earlier` has range selectors for the part that was cut off, to check whether it held any data.
  */
 export interface ShortenedQuery {
   readonly query: string;
@@ -85,8 +91,8 @@ export type BoundQuery = {
   readonly pods: ListRef;
   readonly endpoint?: MetricEndpoint;
   /**
-   * Set if the query is for a provider with time buckets. That provider fills in `values` itself, by the rules of its
-   * own query language.
+   * Set if the query is for a metrics provider that reports counts in fixed time buckets. The placeholders are then not
+   * filled in yet: the provider inserts `values` itself, by the rules of its own query language.
    */
   readonly store?: PlannedProvider & { readonly values: Readonly<Record<Placeholder, string>> };
 } /** With `named`, the ids of the `requests` series are their label pairs as JSON, including `__name__`. */ & (
@@ -94,8 +100,9 @@ export type BoundQuery = {
   /** A latency query. `bound` is a bucket boundary that the histogram should have, in the histogram's unit. */
   | { readonly kind: 'latency'; readonly histogram: string; readonly bound?: number | null }
   /**
-   * A `query` metric. With `counters`, the provider returns the counters that the query reads instead of its value.
-   * With `points`, it returns the samples of every series that the query reads.
+   * A metric with a user-written `query`. By default, the provider returns the query's value. With `counters`, it
+   * returns the raw counters that the query reads instead. With `points`, it returns the raw samples of every series
+   * that the query reads.
    */
   | {
       readonly kind: 'measured';
@@ -104,16 +111,19 @@ export type BoundQuery = {
       readonly points?: true;
       readonly cut?: ShortenedQuery;
       /**
-       * Selectors that show when the version is scraped, best first. They are used if the query's own selectors return
-       * no series.
+       * PromQL selectors whose sample timestamps show when this version's pods are scraped, in order of preference.
+       * They are used if the query's own selectors return no series.
        */
       readonly targets?: readonly string[];
       /**
-       * True if the query's default value, such as `or vector(0)`, is ignored until one of `targets` has been scraped
-       * twice.
+       * True if the query counts as having no data until one of `targets` has been scraped twice. Otherwise a fallback
+       * such as `or vector(0)` would report a value for new pods that Prometheus has not scraped yet.
        */
       readonly needsTarget?: true;
-      /** True during a rollout if the query's `min` is above 0, so that a value of 0 cannot pass. */
+      /**
+       * True during a rollout if the query's `min` threshold is above 0. A success ratio whose numerator has no series
+       * is then reported as 0 and fails, instead of counting as missing data.
+       */
       readonly failsAtZero?: true;
       /** The thresholds that will apply to the canary. They are set for the pre-flight validation of the query. */
       readonly limits?: {

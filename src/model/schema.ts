@@ -1,5 +1,6 @@
-// Building blocks for the schemas of the saved state. Each saved type is derived from the schema next to it. Files that
-// the first bundle loads (command.ts, run-order.ts) must not import a schema, because that would pull in zod.
+// Building blocks for the zod schemas of the saved state. Each saved type is derived from the schema next to it.
+// command.ts and run-order.ts must not import a schema, because they are part of the bundle that loads at startup, and
+// would pull zod into it.
 import { z } from 'zod';
 import type { Json } from '../util/units.ts';
 
@@ -20,7 +21,9 @@ export const widenSchemaType = <Value>(schema: z.ZodType<Value>): z.ZodType<Valu
 export const instantSchema = z.number().min(0).max(8.64e15);
 /** A duration in ms. The limit of about thirty years keeps sums of durations exact. */
 export const durationSchema = z.number().min(0).max(1e12);
-/** A polling interval in ms. The minimum keeps a run from doing nothing but polling. */
+/**
+ * A polling interval in ms. The minimum prevents a saved value such as 0 from making the action poll in a busy loop.
+ */
 export const pollIntervalSchema = durationSchema.min(100);
 /** An elapsed time in ms. It can be negative, because it may include the clock skew between two machines. */
 export const elapsedSchema = z.number().min(-1e12).max(1e12);

@@ -5,9 +5,11 @@ import type { Rollout, VersionStatus } from './rollout.ts';
 import type { StableRequirement } from './traffic.ts';
 
 /**
- * True if the Helm chart contains the route or the autoscaler. Helm writes all its objects at once, and would overwrite
- * the weights or fail on them. So traffic returns to stable and the route and autoscaler are restored first, and stable
- * does an ordinary rolling update. The canary stays as a fallback.
+ * True if the Helm chart contains the route or the autoscaler. A Helm upgrade writes all its objects at once, and would
+ * overwrite the canary's weights or fail because of them.
+ *
+ * Before the upgrade, the rollout therefore returns traffic to stable, and restores the route and the autoscaler.
+ * Stable then does an ordinary rolling update, and the canary stays as a fallback.
  */
 export const isRouteOwnedByHelm = ({ target, yieldsToHelm }: Plan): boolean =>
   yieldsToHelm === true || target.application?.helm?.ownsRoute === true;
@@ -25,7 +27,10 @@ export const findStableTrafficCause = (plan: Plan): StableTrafficCause | null =>
 /** True if stable serves users during its rolling update. */
 export const isStableUpdatedUnderTraffic = (plan: Plan): boolean => findStableTrafficCause(plan) !== null;
 
-/** Returns null unless the router is known to fail every request, at any weight, while stable has no ready pod. */
+/**
+ * Returns how the router fails while stable has no ready pod, if it is known to fail every request then, at any canary
+ * weight. Returns null if the router has no such limit, or if a controller setting may lift it.
+ */
 export const findReadyStableRequirement = ({ abilities }: Plan): StableRequirement | null => {
   const requirement = abilities.needsReadyStable;
   return requirement == null || requirement.unless !== undefined ? null : requirement;
@@ -43,8 +48,8 @@ export const countServingPods = (version: VersionStatus | null | undefined): num
   version == null || version.endpoints === 0 ? 0 : version.ready;
 
 /**
- * Returns the router's need for a ready stable pod if the last poll showed stable without one, and otherwise null. In
- * that state, no canary weight helps users.
+ * Returns how the router fails without a ready stable pod, if it has that limit and the last poll showed no such pod.
+ * Even sending all traffic to the canary does not help users then. Returns null otherwise.
  */
 export const findUnmetStableRequirement = ({ plan, observation }: Rollout): StableRequirement | null =>
   observation !== null && countServingPods(observation.stable) === 0 ? (plan.abilities.needsReadyStable ?? null) : null;

@@ -8,12 +8,12 @@ import { type Infer, pollIntervalSchema, textSchema } from './schema.ts';
 export const SIGNALS = ['client-errors', 'unanswered', 'per-route', 'overload', 'exclude-probes'] as const;
 export type Signal = (typeof SIGNALS)[number];
 
-/** The reasons why a preset can fail, other than the overall error rate or latency. */
+/** The reasons why a metrics preset can fail a rollout, other than the overall error rate or latency. */
 export const PRESET_FAILURE_CAUSES = ['client-errors', 'unanswered', 'no-users', 'per-route', 'overload'] as const;
 export type PresetFailureCause = (typeof PRESET_FAILURE_CAUSES)[number];
 
 const countedProbeSchema = z.object({
-  /** The HTTP route that the probe shares with user requests, or null if it is unknown. */
+  /** The HTTP route under which the kubelet probe is counted together with user requests, or null if it is unknown. */
   route: textSchema.nullable(),
   /** The probe's period. */
   everyMs: pollIntervalSchema,
@@ -23,7 +23,7 @@ const countedProbeSchema = z.object({
 export type CountedProbe = Infer<typeof countedProbeSchema>;
 
 export const signalsSchema = z.object({
-  /** The preset's signals that are turned off. */
+  /** The preset's additional checks, such as `client-errors` or `per-route`, that are turned off. */
   off: z.array(z.enum(SIGNALS)).max(SIGNALS.length),
   /** The label that holds the HTTP status, or null if the series have none. */
   statusLabel: textSchema.nullable(),
@@ -36,16 +36,19 @@ export const signalsSchema = z.object({
   routeLabels: z.array(textSchema).max(10),
   /** The HTTP routes on which stable serves the most requests. */
   routes: z.array(textSchema).max(100),
-  /** The kubelet probes that the request counters include, and that no route label separates from user requests. */
+  /**
+   * The kubelet probes whose requests are included in the request counters, and cannot be told apart from user requests
+   * by an HTTP route label.
+   */
   probes: z.array(countedProbeSchema).max(100),
   /**
-   * Whether the request counters include the scrapes of the metrics endpoint. `maybe` means that there was no history
-   * to decide it.
+   * Whether the application's request counters also count the scrapes of its metrics endpoint. `maybe` means that there
+   * was no data from before the rollout to decide it.
    */
   scrapes: z.enum(['counted', 'not-counted', 'maybe']),
   /**
-   * For each stream of the metric, stable's usual ratio of failed or slow requests before the rollout. The list is
-   * empty if there was no history.
+   * Stable's usual ratio of failed requests before the rollout or, for a latency metric, its ratio of slow requests at
+   * each analysed histogram bucket boundary. The list is empty if there was no earlier data.
    */
   baseline: z.array(z.number().min(0).max(1)).max(50),
 });

@@ -52,13 +52,16 @@ export interface Spec extends FollowedSpec {
   readonly namespace: string | null;
   /** The name of stable's Service. If null, the Service is found by the labels of stable's pods. */
   readonly service: string | null;
-  /** The route to split. If null, it is detected, provided that exactly one object routes to the Service. */
+  /**
+   * The route whose traffic is split. If null, the route is detected, provided that exactly one object routes to
+   * stable's Service.
+   */
   readonly route: RouteChoice | null;
   /** The steps of the rollout, with ascending weights. There is at least one. */
   readonly steps: readonly StepSpec[];
   /**
-   * True for a blue-green release with default weights and no `route`. If no route points to the Service, `route:
-   * selector` is used.
+   * True for a blue-green release with default weights and no `route` input. If no route points to stable's Service,
+   * such a release switches the Service's selector instead, as with `route: selector`.
    */
   readonly fallsBackToSelector?: true;
   /**
@@ -114,7 +117,10 @@ export const promoteAtSchema = z.enum(['all-traffic', 'last-step']);
 
 /** The options that concern the cluster around the release, such as which objects are copied for the canary. */
 export interface ClusterOptionsSpec {
-  /** The pre-flight errors to downgrade to warnings, by the names in `Finding.allow`. */
+  /**
+   * The `allow` input: the pre-flight errors to downgrade to warnings. Each is identified by the name in its
+   * `Finding.allow`.
+   */
   readonly allow: readonly string[];
   /** The kinds of objects that are copied for the canary. */
   readonly copy: readonly CopiedKind[];
@@ -145,7 +151,10 @@ export interface Manifest {
   readonly deployment: { readonly [member: string]: Json };
   /** The namespace in the manifest, or null if it specifies none. */
   readonly namespace: string | null;
-  /** The positions in the file of those Deployment fields that the API server may reject. */
+  /**
+   * Where the Deployment and its namespace, selector and pod template are in the manifest file, so that an error about
+   * one of them can be reported at the right line.
+   */
   readonly places: Readonly<Record<'deployment' | 'namespace' | 'selector' | 'template', FilePosition>>;
   /** The other objects in the manifest file, which are not released. */
   readonly others: readonly ManifestObject[];
@@ -222,7 +231,10 @@ export type WatchdogSpec = Infer<typeof watchdogSchema>;
 
 /** The configuration of a command that acts on rollouts in progress, such as `abort` or `sweep`. */
 export interface ControlSpec extends FollowedControlSpec {
-  /** The application inputs, in case this command has to finish the release of a whole application. */
+  /**
+   * The inputs for releasing a whole application, such as `helm` or `apply`. They are needed if this command has to
+   * finish such a release.
+   */
   readonly application?: ApplicationSpec;
   readonly command: CommandName | 'status' | 'sweep';
   /** The Deployment to act on. With `status` and `sweep`, null means every rollout in the namespace. */
@@ -275,8 +287,8 @@ export type ConfiguredMetric = MetricSpec | PresetSpec;
 const commonMetricSchema = z.object({
   name: textSchema,
   /**
-   * The reaction to missing data. `wait` fails the rollout after `no-data-timeout`, `fail` does so after four scrape
-   * intervals, and `ignore` lets the step end.
+   * What happens if the metric has no data. `wait` fails the rollout after `no-data-timeout`, and `fail` does so after
+   * four scrape intervals. With `ignore`, the step ends without the metric.
    */
   onNoData: z.enum(['wait', 'fail', 'ignore']),
   /** True if the metric is analysed and reported, but can never hold or fail the rollout. */
@@ -286,7 +298,8 @@ const commonMetricSchema = z.object({
   /** The endpoint from which the metric is read directly. Unset if a metrics provider evaluates it. */
   endpoint: metricEndpointSchema.exactOptional(),
   /**
-   * The provider with time buckets that evaluates this metric, in its own query language. Unset for all other metrics.
+   * The metrics provider that evaluates this metric in its own query language, and reports it in fixed time buckets, as
+   * CloudWatch does. Unset for all other metrics.
    */
   store: plannedProviderSchema.exactOptional(),
 });
@@ -308,8 +321,8 @@ const evidenceMetricSchema = commonMetricSchema.extend({
   /** The failure ratio below which the canary is never rolled back. */
   floor: ratioLimitSchema.nullable(),
   /**
-   * The SLO from which `ceiling` is derived. The ceiling is `burnRate` times the error budget of the objective, such as
-   * 0.999.
+   * The SLO from which the metric's maximum failure ratio (`ceiling`) is derived. The ceiling is `burnRate` times the
+   * error budget, which is 1 minus the `objective` (such as 0.999).
    */
   slo: z.object({ objective: ratioLimitSchema, burnRate: z.number().positive().finite() }).nullable(),
 });
@@ -323,8 +336,8 @@ const countedMetricSchema = evidenceMetricSchema.extend({
   /** Separate selectors for the canary, if its series have different labels than stable's. */
   canary: z.object({ requests: querySchema, failures: querySchema }).exactOptional(),
   /**
-   * How a preset interprets this metric's series. Unset if the user wrote the selectors, or if the action at commit
-   * 8f64e29 made the plan.
+   * How the preset that defined this metric interprets its series, such as which label holds the HTTP status. Unset if
+   * the user wrote the selectors, or if the plan was saved by an early version of the action (commit 8f64e29).
    */
   signals: signalsSchema.exactOptional(),
 });
@@ -337,13 +350,13 @@ const latencyMetricSchema = evidenceMetricSchema.extend({
   /** A separate histogram selector for the canary, if its series have different labels than stable's. */
   canaryHistogram: querySchema.exactOptional(),
   /**
-   * How a preset interprets this metric's series. Unset if the user wrote the selector, or if an early version of the
-   * action made the plan.
+   * How the preset that defined this metric interprets its series, such as which labels hold the HTTP route. Unset if
+   * the user wrote the selector, or if the plan was saved by an early version of the action.
    */
   signals: signalsSchema.exactOptional(),
   /**
-   * The latency limit, which must be one of the histogram's bucket bounds, in its unit. If null, informative bounds are
-   * chosen from stable's history.
+   * The latency above which a request counts as slow, in the histogram's unit. It must be one of the histogram's bucket
+   * boundaries. If null, suitable boundaries are chosen from stable's latencies before the rollout.
    */
   bound: z.number().finite().nullable(),
   unit: textSchema.nullable(),
@@ -389,7 +402,10 @@ export interface PresetSpec extends Infer<typeof evidenceMetricSchema> {
   /** The latency limit for the preset, in `boundUnit` if that is set, and otherwise in the histogram's unit. */
   readonly bound: number | null;
   readonly boundUnit?: 's';
-  /** The preset's signals that the user turned off. Unset if all are on. */
+  /**
+   * The preset's additional checks, such as `client-errors` or `per-route`, that the user turned off. Unset if all are
+   * on.
+   */
   readonly off?: readonly Signal[];
 }
 
@@ -397,7 +413,10 @@ export interface PresetSpec extends Infer<typeof evidenceMetricSchema> {
 export interface MeasuredSpec extends Infer<typeof measuredMetricSchema> {
   /** The thresholds that the user wrote with a unit, such as `99%`, for display in the plan. */
   readonly written?: { readonly min?: string; readonly max?: string };
-  /** Checks of the query against stable's data. Pre-flight runs them and then removes them from the spec. */
+  /**
+   * Suspected mistakes in the query or its thresholds, which only stable's data can confirm. Pre-flight tests them
+   * against that data, and then removes this field.
+   */
   readonly stableChecks?: readonly StableCheck[];
 }
 
@@ -410,7 +429,8 @@ export const hasRelativeThreshold = ({
 /** A possible mistake in a query or its thresholds, which only stable's data can confirm. */
 export interface StableCheck {
   /**
-   * The condition that confirms the mistake: stable's value lies in this interval, or this other query returns no data.
+   * The condition that confirms a suspected mistake in a query. Either stable's value lies between `above` and `upTo`,
+   * or the query in `isEmpty` returns no data.
    */
   readonly when: { readonly above: number; readonly upTo: number | null } | { readonly isEmpty: string };
   readonly severity: 'error' | 'warning';
@@ -433,7 +453,10 @@ export interface AnalysisSpec {
   /** True if the user set `min-requests`. It then applies to every step, however low the traffic is. */
   readonly isPerStep?: true;
   readonly mode: 'decide' | 'dry-run';
-  /** The mode of the `preset: pods` entry, if `metrics` has one. */
+  /**
+   * Whether pod restarts and failing probes can fail the rollout (`decide`) or are only reported (`dry-run`). Unset
+   * unless `metrics` has a `preset: pods` entry.
+   */
   readonly pods?: 'decide' | 'dry-run';
 }
 

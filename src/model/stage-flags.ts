@@ -1,5 +1,5 @@
-// The properties of every stage. Code outside a stage's own handlers reads this table instead of comparing stage names.
-// The flags are looked up by the stage's name, and are never saved.
+// The properties of every stage of the rollout's state machine, as flags. Code outside a stage's own handlers reads
+// this table instead of comparing stage names. The flags are looked up by the stage's name, and are never saved.
 import type { Stage, StageName } from './rollout.ts';
 
 /** The flags that have no safe default, so that every stage must state them. */
@@ -20,7 +20,7 @@ interface RequiredStageFlags {
 
 /** The flags that only some stages set. A boolean flag that a stage leaves out is false. */
 interface OptionalStageFlags {
-  // The part that the stage plays in the rollout.
+  // Flags that describe the role of a stage in the rollout.
 
   /**
    * True if the stage starts a step by setting its weight. With `route: replicas`, that also starts the canary's pods.
@@ -32,13 +32,13 @@ interface OptionalStageFlags {
    */
   readonly holdsStep?: true;
   /**
-   * True if the stage comes between the last step and the point of no return, so that requests are still counted from
-   * the start of that step.
+   * True if the stage comes between the last step and the point of no return. In such a stage, the metrics keep
+   * counting requests from the start of the last step.
    */
   readonly followsLastStep?: true;
   /**
-   * True if the stage's write removes the rollback tokens. `Rollout.committedAt` shows whether that point has been
-   * passed.
+   * True if the stage's write removes the fencing tokens that the rollback patch needs, which is the point of no
+   * return. `Rollout.committedAt` shows whether that point has been passed.
    */
   readonly isPointOfNoReturn?: true;
   /** True if the stage restores the traffic, the route or the autoscaler, because Helm is about to overwrite it. */
@@ -46,8 +46,8 @@ interface OptionalStageFlags {
   /** True if the stage runs or prepares the upgrade of a Helm release. A cancellation does not interrupt it. */
   readonly isPartOfHelmUpgrade?: true;
   /**
-   * True if the stage waits to see which version stable runs, because the user's deploy step may update it. A halted
-   * promotion is also reopened at such a stage.
+   * True if the stage waits to see which version stable runs, because the user's own deploy step may update stable
+   * instead of the action. A halted promotion also resumes at such a stage.
    */
   readonly awaitsUserDeploy?: true;
   /** True if the stage waits for stable to finish its rolling update to the new version. */
@@ -68,9 +68,12 @@ interface OptionalStageFlags {
   /** True if the stage runs once all traffic is in its final place. A promotion cannot be undone from then on. */
   readonly isCleanup?: true;
 
-  // Entering and leaving the stage.
+  // Flags that control how a stage is entered and left.
 
-  /** True if the stage is entered only by name, and never because the previous stage of its phase has ended. */
+  /**
+   * True if the rollout enters the stage only when code jumps to it by name. The normal sequence of its phase's stages
+   * skips it.
+   */
   readonly isOutOfSequence?: true;
   /** True if the stage keeps the previous stage's weight, together with the time at which that weight was verified. */
   readonly keepsVerifiedWeight?: true;
@@ -79,24 +82,30 @@ interface OptionalStageFlags {
   /** True if the stage runs after a step has ended, and must not end while a metric is suspicious. */
   readonly blocksOnSuspectMetric?: true;
   /**
-   * When a pause keeps the stage from ending: `always`, only if the step's weight has not been set yet
-   * (`before-new-step`), or only if the canary does not have all traffic yet (`below-all-traffic`). If unset, a pause
-   * does not stop the stage.
+   * Whether pausing the rollout keeps it from leaving this stage. With `always`, it does. With `before-new-step`, it
+   * does only if the step's weight has not been set yet. With `below-all-traffic`, it does only if the canary does not
+   * have all traffic yet. If unset, a pause has no effect on the stage.
    */
   readonly stopsIfPaused?: 'always' | 'before-new-step' | 'below-all-traffic';
   /**
-   * The earlier stage at which a rollout resumes if it was saved in this stage, between its first step and the point of
-   * no return. If unset, this stage restarts.
+   * The earlier stage that a resumed rollout goes back to if it was saved in this stage. This applies between the first
+   * step and the point of no return. If unset, the saved stage starts again.
    */
   readonly resumesAt?: StageName;
-  /** True if a failover may interrupt the stage. Such a stage waits for stable, which can take minutes. */
+  /**
+   * True if the stage may be interrupted to move all traffic to one version, because the other has lost its ready pods.
+   * Such a stage waits for stable, which can take minutes.
+   */
   readonly mayFailOver?: true;
   /** True if the canary starts to drain when the stage ends. */
   readonly precedesDrain?: true;
 
-  // The state of the cluster that the stage expects.
+  // Flags that describe which state of the cluster a stage expects.
 
-  /** True if stable's autoscaler may still scale stable down during the stage, which is then not a failure. */
+  /**
+   * True if the stage runs before the rollout has pinned stable's autoscaler. If stable is scaled down during such a
+   * stage, the rollout does not fail.
+   */
   readonly precedesAutoscalerPin?: true;
   /**
    * True if the rollout fails when the canary is deleted or gets another image during this stage of the `preparing`
@@ -110,14 +119,17 @@ interface OptionalStageFlags {
   /** True if the stage sends its traffic split again when a poll shows that the route does not have it. */
   readonly repeatsUndoneShift?: true;
   /**
-   * The traffic for which the stage scales the canary. The write is repeated if a poll shows too few replicas for it.
-   * If unset, the write is not repeated for that reason.
+   * Whether the stage scales the canary for the current step's weight or for all traffic. If a poll then shows too few
+   * canary replicas for that traffic, the stage scales it again. If unset, the stage makes no such check.
    */
   readonly scalesCanaryFor?: 'step' | 'all-traffic';
-  /** True if the stage's write must wait for the response to a write that raises the autoscaler's `minReplicas`. */
+  /**
+   * True if the stage restores the autoscaler's `minReplicas`, and must first wait for any write in flight that raises
+   * it. Otherwise that write could land after the restore.
+   */
   readonly awaitsAutoscalerResize?: true;
 
-  // Polls and metric queries.
+  // Flags that control how a stage polls the cluster and queries metrics.
 
   /**
    * True if the weight stays the same for long enough to measure `query` metrics, whose window must not span two
@@ -129,25 +141,34 @@ interface OptionalStageFlags {
    */
   readonly awaitsScrape?: true;
   /**
-   * True if the stage polls every 100 ms in its first second to confirm a weight. Most routers apply one within a tenth
-   * of a second, and a release sets many.
+   * True if the stage polls the cluster every 100 ms during its first second, to confirm a new weight early. Most
+   * routers apply a weight within a tenth of a second, and a release sets many weights, so slower polls would add up.
    */
   readonly pollsQuicklyAtStart?: true;
   /** True if the stage polls only as often as the budget of API requests allows, because no poll can end it sooner. */
   readonly pollsSlowly?: true;
-  /** True if every poll reads the pods with `route: replicas`, where the stage shifts traffic by scaling the canary. */
+  /**
+   * True if, with `route: replicas`, every poll during the stage also reads the pods. The stage then shifts traffic by
+   * scaling the canary.
+   */
   readonly readsPodsIfSplitByPods?: true;
 
-  // The log and the reports.
+  // Flags that control how a stage appears in the log and in reports.
 
   /**
    * True if the stage is logged only at `debug` level, because it is bookkeeping or its result is logged a moment
-   * later. A slow one still appears in the heartbeat.
+   * later. If such a stage is slow, it still appears in the periodic heartbeat line of the log.
    */
   readonly isRoutine?: true;
-  /** True if the metrics describe the current weight, so that the heartbeat includes them. */
+  /**
+   * True if the log's periodic heartbeat line includes the metrics during the stage, because they describe the current
+   * weight.
+   */
   readonly logsMetricsInHeartbeat?: true;
-  /** True if the outcome is already decided, so that a suspicious metric is not logged. */
+  /**
+   * True if the rollout's outcome is already decided in this stage, so the log does not mention a metric that looks
+   * worse for the canary.
+   */
   readonly hidesSuspectMetrics?: true;
   /** True if the stage waits for canary pods, and the log and the reports show why they fail to start. */
   readonly reportsCanaryStartErrors?: true;

@@ -17,8 +17,8 @@ const MAX_HOLD_MS: Ms = 24 * 3_600_000;
 
 /**
  * Builds the session affinity cookie. Each rollout gets its own cookie name, so that cookies from an earlier rollout
- * have no effect. The cookie outlives the rollout, because a client that loses it may switch versions. It does expire,
- * because browsers would otherwise collect one for each release.
+ * have no effect. The cookie lasts longer than the rollout can, because a client that loses it may switch versions. It
+ * still has an expiry, because browsers would otherwise collect one cookie for each release.
  */
 export const buildStickyCookie = (
   { rolloutId, deployment }: { readonly rolloutId: string; readonly deployment: string },

@@ -16,10 +16,16 @@ export const trafficSchema = z.object({
   /** True if a cookie keeps each client on its version. */
   sticky: flagSchema,
 });
-/** A desired or actual traffic split: the canary's weight, the cohort rule and the mirrored share. */
+/**
+ * A desired or actual traffic split: the canary's weight, the header or cookie rule that routes to the new version, and
+ * the share of mirrored requests.
+ */
 export type Traffic = Infer<typeof trafficSchema>;
 
-/** True if two traffic splits are equal. A poll's result is valid only for the split that it was made for. */
+/**
+ * True if two traffic splits are equal. This is used to ignore a poll of the cluster that checked the route against an
+ * earlier desired split.
+ */
 export const isSameTraffic = (a: Traffic, b: Traffic): boolean =>
   a.canary === b.canary &&
   a.mirror === b.mirror &&
@@ -60,7 +66,10 @@ const stableRequirementSchema = z.object({
   controller: textSchema,
   /** The HTTP status that every request gets while stable has no ready pod. */
   status: countSchema,
-  /** A clause that names a controller setting which lifts the requirement, and which the action cannot read. */
+  /**
+   * A clause that names a controller setting with which requests succeed even if stable has no ready pod. The action
+   * cannot read whether that setting is enabled.
+   */
   unless: textSchema.exactOptional(),
 });
 /** Describes how an ingress controller fails while stable has no ready pod. */
@@ -71,7 +80,10 @@ export const capabilitiesSchema = z.object({
   unit: z.enum(['requests', 'pods']),
   /** The smallest difference between two weights that the router supports. */
   granularity: basisPointsSchema,
-  /** The highest verification level that the router can reach without traffic. */
+  /**
+   * How far this router can confirm a weight without any traffic: written (V0), accepted in the route's status (V1), or
+   * programmed in the data plane (V2).
+   */
   rung: levelWithoutTrafficSchema,
   /** How long the data plane may need to apply a write, if the router reports no status. */
   settleMs: durationSchema,
@@ -80,8 +92,9 @@ export const capabilitiesSchema = z.object({
   /** True if the canary can take all traffic while stable is updated. Otherwise stable is updated in place. */
   allTraffic: z.boolean(),
   /**
-   * Set if the controller cannot reach the canary while stable has no ready pod, even at weight 100. It is null if only
-   * some controllers of this router have that limit, and the route's status names a different one.
+   * Set if the ingress controller cannot reach the canary while stable has no ready pod, even at weight 100. It is null
+   * if the route turns out to be served by a controller without that limit, as when Traefik serves an Ingress with
+   * ingress-nginx annotations.
    */
   needsReadyStable: stableRequirementSchema.nullable().exactOptional(),
   /** True if the router can route requests to the canary by a header. */

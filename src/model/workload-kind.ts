@@ -1,5 +1,6 @@
-// The differences between the kinds of workload. Code outside a kind's adapter reads this table instead of testing for
-// the kind.
+// The differences between the kinds of workload: a canary Deployment that the rollout creates, one that the user
+// provides, and a workload with revisions. Code outside a kind's adapter reads this table instead of testing for the
+// kind.
 import type { Target } from './plan.ts';
 
 export interface WorkloadKind {

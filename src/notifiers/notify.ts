@@ -28,8 +28,9 @@ interface NotifierOptions extends NotificationTargetContext {
 type GetDispatcher = (rollout: Rollout | null, id?: string) => NotificationDispatcher;
 
 /**
- * GitHub kills a cancelled step after 10s, by which time it must have released its lock and written its outputs. These
- * are the limits for notifications within that time.
+ * How long after a cancellation the action waits for notifications: before it saves the notifiers' state (`memos`), and
+ * for the final notification (`lastWord`). GitHub kills a cancelled step after 10s, and by then the action must have
+ * released its lock and written its outputs.
  */
 const CANCEL_GRACE_MS = { memos: 3_000, lastWord: 8_500 } as const;
 
@@ -84,16 +85,18 @@ const dispatchNotification = (subject: ReportSubject, options: NotifierOptions, 
   if (notification === null) return;
   const rollout = findReportedRollout(subject);
   const dispatcher = getDispatcher(rollout, notification.facts.id);
-  // A first release has no rollout state, and therefore no activities to record.
+  // The first release of a new Deployment has no rollout state, and therefore no phases or steps to record on the
+  // timeline.
   if (rollout !== null) dispatcher.recordActivities(listCurrentActivities(rollout));
-  // After losing the lock, this run sends nothing more, because the lock's new holder updates the messages.
+  // After losing the rollout's lock, this run sends no more notifications, because the run that took over updates the
+  // messages.
   if (notification.facts.reasonCode === 'lock-lost') dispatcher.close();
   else dispatcher.notify(notification);
 };
 
 /**
- * Combines all configured notification targets into one reporter, or returns null if there are none. Each release is
- * delivered separately, because a sweep reports on many at once.
+ * Combines all configured notification targets into one reporter, or returns null if there are none. The reporter keeps
+ * separate delivery queues for each release, because a sweep reports on many releases at once.
  */
 export const createNotificationReporter = (options: NotifierOptions): (Reporter & Notifier) | null => {
   const deliveryContext = createDeliveryContext(options);

@@ -60,8 +60,8 @@ const buildSlackPayload = (message: ChatMessage, mention: string | undefined): o
       ...mentions,
     ]);
     return {
-      // Slack shows `text` in push notifications. `parse` is set explicitly, because its default differs between posts
-      // and updates.
+      // Slack shows `text` in push notifications. `parse` is set explicitly, because Slack's default for it differs
+      // between `chat.postMessage` and `chat.update`.
       text: escapeHtmlText(toPlainTextLine(headline)),
       parse: 'none',
       blocks: [headlineBlock, ...blocks.map(toSlackBlock)].slice(0, MAX_BLOCKS),

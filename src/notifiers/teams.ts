@@ -1,6 +1,6 @@
 /**
- * Sends notifications to Microsoft Teams through a flow, which can post, update and reply with a card of up to about 28
- * KB: https://learn.microsoft.com/en-us/connectors/teams/
+ * Sends notifications to Microsoft Teams through a Power Automate flow. A flow can post, update and reply with a card
+ * of up to about 28 KB: https://learn.microsoft.com/en-us/connectors/teams/
  */
 
 import {
@@ -17,8 +17,8 @@ import { buildPayloadWithinSize, type ChatMessage, createChatNotifier, mergeAdja
 const MAX_CARD_BYTES = 20_000;
 
 /**
- * A Teams `TextRun` ignores Markdown, but it expands `{{DATE(…)}}`, and a flow turns `<at>` into a mention. A
- * zero-width space disables both.
+ * Escapes text for a Teams card. A `TextRun` ignores Markdown, but it expands `{{DATE(…)}}`, and the Power Automate
+ * flow that posts the card turns `<at>` into a mention. Inserting a zero-width space disables both.
  */
 const escapeTeamsMarkup = (text: string): string => text.replace(/\{(?=\{)|<(?=\/?at\b)/gi, '$&\u200b');
 
@@ -68,7 +68,8 @@ export const teamsTarget: NotificationTarget = {
     };
     return createChatNotifier({
       secret: url,
-      // Teams' default flow template returns no body. If a flow returns a message id, it is assumed to support edits.
+      // The default Power Automate flow for Teams webhooks returns no body, so its messages cannot be edited. A flow
+      // that returns a message id is assumed to support edits.
       post: async (message, outbox) => {
         const { messageId = '' } = parseJsonObject(await send(outbox, message, 'post'));
         return /^\d{1,40}$/.exec(String(messageId))?.[0] ?? null;

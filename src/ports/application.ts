@@ -49,10 +49,14 @@ export interface Tools {
   loadManifests(path: string): ManifestFiles;
 }
 
-/** Runs the parts of a release that go beyond the canary's Deployment: Helm, applied manifests and followers. */
+/**
+ * Runs the parts of a release that go beyond the canary's Deployment: the Helm upgrade, the applied manifests, and the
+ * `followers` (workloads that are updated after the promotion, without a canary).
+ */
 export interface ApplicationDriver {
   /**
-   * Runs the step's tasks that can run now, and calls `isWanted` before each one. Returns null if the step is complete.
+   * Runs those tasks of an application's release step, such as a Helm upgrade, that can run now. Before each task it
+   * calls `isWanted`, and stops if that returns false. Returns null if the step is already complete.
    */
   advance(
     rollout: Rollout,
@@ -60,8 +64,8 @@ export interface ApplicationDriver {
     options: { readonly isWanted: () => boolean; readonly log: (text: string) => void },
   ): Promise<WriteOutcome | null>;
   /**
-   * Copies the `env` values from the manifest files back into a pod template that was loaded from the saved state.
-   * Returns null if there is nothing to do.
+   * Restores the `env` values of a pod template that was loaded from the saved state, which keeps only their hashes.
+   * The values are read from the manifest files. Returns null if there is nothing to do.
    */
   restoreEnv(rollout: Rollout): Promise<WriteOutcome | null>;
   /** Explains why this job cannot promote the rollout. Returns null if it can. */

@@ -10,7 +10,8 @@ export interface FieldConflict {
 }
 
 /**
- * The reason why a Kubernetes API call failed. All verbs use the same kinds, and messages never contain credentials.
+ * The reason why a Kubernetes API call failed. Reads and writes share these `kind` values, and a `message` never
+ * contains credentials.
  */
 export type CallProblem =
   | { readonly kind: 'conflict'; readonly message: string; readonly fields?: readonly FieldConflict[] }

@@ -57,7 +57,10 @@ export interface BucketCountRow {
   readonly at: Ms;
   /** The count, or null if the provider has no data for this bucket. */
   readonly value: number | null;
-  /** True if the next bucket may still lower this count. Until then, the metric's counts end before this bucket. */
+  /**
+   * True if the count may still be lowered when the next time bucket arrives, for example because missing responses
+   * turn out to be merely late. Until then, this bucket and later ones are left out of the metric's counts.
+   */
   readonly isProvisional?: boolean;
 }
 

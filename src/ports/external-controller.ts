@@ -14,7 +14,10 @@ import type { ControllerStep, ExternalReleaseStatus } from '../model/external.ts
 import type { FollowedRevision } from '../model/external-note.ts';
 import type { Ms, Result, VersionRole } from '../util/units.ts';
 
-/** A Flagger Canary or Argo Rollout, together with the related objects that were read after it. */
+/**
+ * A Flagger Canary or Argo Rollout, together with its related objects, such as Deployments or ReplicaSets. The related
+ * objects were read after it.
+ */
 export interface ControllerSnapshot {
   readonly ref: ObjectRef;
   readonly object: KubeObject;
@@ -37,8 +40,8 @@ export interface ExternalController {
   readonly title: string;
   readonly kind: ResourceKind;
   /**
-   * The RBAC permissions for the controller's own kinds. The caller adds those for pods and for a Deployment that holds
-   * the pod template.
+   * The RBAC permissions that are needed for the resources of Flagger or Argo Rollouts. The caller adds the permissions
+   * for pods, and for the Deployment if that holds the pod template.
    */
   readonly permissions: readonly Permission[];
   /**
@@ -49,18 +52,21 @@ export interface ExternalController {
   /** True if the controller accepts a new pod template while it is still promoting the previous one. */
   readonly startsWhilePromoting: boolean;
   /**
-   * Returns true if this controller manages the object. The kind alone is not enough, because a fork uses the same
-   * kind.
+   * Returns true if this controller manages the object. The object's kind alone is not enough, because Devtron's fork
+   * of Argo Rollouts uses the same `Rollout` kind.
    */
   owns(object: KubeObject): boolean;
   /** Returns the object whose `spec.template` the controller releases. */
   getTemplateOwner(snapshot: ControllerSnapshot): ObjectRef;
   /**
-   * Lists the objects that the other methods need, in addition to the one with the pod template. It is called again
-   * after each read, until it returns nothing new.
+   * Lists the Kubernetes objects that must be read before this adapter's other methods are called, apart from the
+   * object with the pod template. It is called again after each read, until it returns nothing new.
    */
   listReads(snapshot: ControllerSnapshot): readonly ReadRef[];
-  /** Returns optional lists that only add detail to a report. RBAC may forbid reading them. */
+  /**
+   * Returns the list requests, such as for Events or AnalysisRuns, whose results only add detail to a report. The
+   * release continues if RBAC forbids them.
+   */
   listOptionalReads(snapshot: ControllerSnapshot): readonly ListRef[];
   /** Returns the findings that prevent a release from starting. */
   checkCanStart(snapshot: ControllerSnapshot): readonly Finding[];
@@ -76,7 +82,10 @@ export interface ExternalController {
    * controller will detect it at its next interval.
    */
   mayHaveMissed?(snapshot: ControllerSnapshot): boolean;
-  /** Returns the revision annotation for a pod template with these images. `id` is unique to this release. */
+  /**
+   * Returns the value of the pod template annotation that identifies a release of these images. `id` is unique to this
+   * release.
+   */
   buildRevisionAnnotation(snapshot: ControllerSnapshot, images: FollowedRevision['images'], id: string): string | null;
   /**
    * Reads the controller's status for this revision. A status that refers to another revision is never attributed to
@@ -84,13 +93,13 @@ export interface ExternalController {
    */
   read(snapshot: ControllerSnapshot, revision: FollowedRevision): ExternalReleaseStatus;
   /**
-   * Returns the API requests that carry out a command, in order, or none if it is already in effect. Fails with a
-   * sentence if the controller cannot carry it out.
+   * Returns the API requests that make Flagger or Argo Rollouts carry out a command, in order, or none if the command
+   * is already in effect. Returns an error message if the controller cannot carry it out.
    */
   planCommand(snapshot: ControllerSnapshot, command: CommandName): Result<readonly WriteRequest[], string>;
   /**
-   * Returns the API requests that remove a command's changes from the object's spec, so that they do not affect the
-   * next release.
+   * Returns the API requests that remove a command's changes, such as a pause, from the spec of the Flagger Canary or
+   * Argo Rollout. Otherwise they would affect the next release.
    */
   undo(snapshot: ControllerSnapshot, command: CommandName): readonly WriteRequest[];
 }

@@ -1,4 +1,4 @@
-// The interfaces that the commands need from a front end, which is either the GitHub Action or the CLI.
+// The interfaces that the GitHub Action and the CLI each implement, so that both can run the same commands.
 import type { JournalEntry } from '../model/journal.ts';
 import type { RunInfo } from '../model/plan.ts';
 import type { Rollout } from '../model/rollout.ts';
@@ -10,7 +10,7 @@ export type EnvironmentVariables = Readonly<Record<string, string | undefined>>;
 
 export interface Log {
   entry(entry: JournalEntry): void;
-  /** Logs a warning without adding it to the rollout's journal. */
+  /** Logs a warning without adding it to the rollout log that reports include. */
   warning(text: string): void;
 }
 
@@ -22,12 +22,12 @@ export interface SavedRun {
   readonly finished: boolean;
 }
 
-/** The person or job that sent a control command to an open rollout. */
+/** The person or job that sent a command, such as `pause` or `abort`, to a rollout in progress. */
 export interface CommandSender {
   readonly by: string | null;
   /** An id that is unique to this command. */
   readonly commandId: string;
-  /** The rollout that the command is for. If null, the command applies to whichever rollout is open. */
+  /** The rollout that the command is for. If null, the command applies to whichever rollout is in progress. */
   readonly rolloutId: string | null;
   /**
    * Explains why the sender may not control this rollout, or returns null if they may. A command in a comment only

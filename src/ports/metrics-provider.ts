@@ -14,8 +14,8 @@ export interface MetricsProvider {
    */
   check(queries: readonly BoundQuery[], signal: AbortSignal): Promise<ProviderCheckResult>;
   /**
-   * Polls all queries for stable and the canary at the same time, `to`. A counter query returns its raw points since
-   * `from`, and a measured query returns one value.
+   * Runs all queries for stable and the canary, and evaluates them at the same time, `to`. A counter query returns its
+   * raw points since `from`, and a `query` metric returns one value.
    *
    * The promise never rejects. A failure is returned as a sample of kind `no-data` or `error`.
    */
@@ -26,8 +26,8 @@ export interface MetricsProvider {
    */
   readHistory(queries: readonly BoundQuery[], from: Ms, to: Ms, signal: AbortSignal): Promise<readonly Sample[]>;
   /**
-   * Determines which of stable's queries are also scraped directly from the pods from here on, in addition to the
-   * metrics provider. Resolves to null if no query is for counters.
+   * Uses stable's queries to decide which metrics can be scraped directly from the pods. From then on, those metrics
+   * are scraped in addition to being queried from the metrics provider. Resolves to null if no query reads counters.
    */
   readonly readAhead?: (queries: readonly BoundQuery[], signal: AbortSignal) => Promise<DirectScrape | null>;
   /** Describes the inputs that the provider is missing to query these metrics. Returns null if none are missing. */
@@ -49,8 +49,8 @@ export interface ProviderCheckResult {
    */
   readonly scrapeIntervalMs: Ms | null;
   /**
-   * The sampling interval of counters that update faster than `scrapeIntervalMs`, which is the interval of the slowest
-   * source.
+   * The interval at which the request counters get a new sample, if that is shorter than `scrapeIntervalMs`. With
+   * several metrics sources, `scrapeIntervalMs` is that of the slowest.
    */
   readonly counterIntervalMs?: Ms;
   /** The minimum time between two polls of the provider's counters. */

@@ -8,7 +8,10 @@ import type { StateStore } from './state-store.ts';
  * code handles waiting, retries and warnings.
  */
 export interface NotificationTarget {
-  /** The key under which this target's memos are saved in the rollout state. It must never change. */
+  /**
+   * The key under which this notification target's state, such as the id of its chat message, is saved with the
+   * rollout. It must never change, or a later job would not find that state.
+   */
   readonly name: string;
   /** The target's name for use in messages, such as `Slack`. */
   readonly title: string;
@@ -25,8 +28,9 @@ export interface NotificationTargetContext extends NotifierSettings {
 }
 
 /**
- * Sends the latest notification to a target. Calls for one release never overlap, and a call is repeated after a
- * transient error. `timeline` lists all spans that ended during this job, oldest first.
+ * Sends a release's latest notification to a service such as Slack. Calls for one release never overlap, and a call is
+ * repeated after a transient error. `timeline` lists the phases, steps and other activities that ended during this job,
+ * oldest first.
  */
 export type Notify = (
   notification: Notification,
@@ -39,13 +43,13 @@ export interface NotificationOutbox {
   /** Sends a POST and returns the body of a 2xx response, or throws. An object is sent as JSON. */
   post(url: string, body: object | Uint8Array, options?: PostOptions): Promise<string>;
   /**
-   * Calls `send`, unless this job or an earlier one already did for this key. A permanent failure logs a warning and
-   * does not block other notifications.
+   * Calls `send`, unless this job or an earlier one already sent the notification with this key. A permanent failure
+   * logs a warning and does not block other notifications.
    */
   sendOnce(key: string, send: () => Promise<unknown>): Promise<void>;
   /**
-   * Values that are saved in the rollout state, which others can edit. Never store a secret here, and treat the values
-   * as untrusted.
+   * Values that a notification target keeps for later jobs, such as the id of its chat message. They are saved in the
+   * rollout state, which others can edit. Never store a secret here, and treat the values as untrusted.
    */
   readonly memos: Map<string, string>;
   /** Values that are kept in memory for this job only. */
@@ -59,17 +63,29 @@ export interface PostOptions extends Partial<Pick<HttpOptions, 'headers' | 'ca' 
   readonly retryableStatuses?: readonly number[];
 }
 
-/** The hooks into a rollout that notification targets need in addition to its reports. */
+/**
+ * The hooks through which notification targets, such as Slack, follow a rollout's events and save their state with it.
+ * They are needed in addition to the progress reports.
+ */
 export interface Notifier {
-  /** Called after every rollout event, because reports are too infrequent to measure how long a wait took. */
+  /**
+   * Records the rollout's current phase, step and waits on the notifications' timeline. It is called after every
+   * rollout event, because progress reports are too infrequent to measure how long a wait took.
+   */
   onRolloutEvent(rollout: Rollout): void;
-  /** Wraps the state store so that the notification targets' memos are saved with the rollout state. */
+  /**
+   * Wraps the state store so that the notification targets' own state (what was sent, and each message's id) is saved
+   * with the rollout.
+   */
   withMemos(store: StateStore): StateStore;
-  /** Returns the notification targets' memos, for a release that has no state store. */
+  /**
+   * Returns the notification targets' own state (what was sent, and each message's id), for a release that has no state
+   * store to save it.
+   */
   memos(rollout: Rollout): NonNullable<Rollout['memos']>;
   /**
-   * Sends a report, and waits up to a few seconds until its delivery is recorded in the memos. The promise never
-   * rejects.
+   * Sends a progress notification, and waits up to a few seconds for its delivery, so that `memos` records it as sent.
+   * The promise never rejects.
    */
   reportAndFlush(rollout: Rollout): Promise<void>;
 }

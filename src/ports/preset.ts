@@ -2,8 +2,8 @@ import type { KubeObject } from '../kube/objects/objects.ts';
 import type { Target } from '../model/plan.ts';
 
 /**
- * Describes the well-known counters and histograms of a router or a metrics convention. A preset is only data, which
- * the pre-flight checks turn into metrics.
+ * Describes the well-known counters and histograms of a router, or of a convention such as OpenTelemetry. A preset
+ * contains no analysis logic: the pre-flight checks turn its selectors into the metrics to analyse.
  */
 export interface Preset {
   /** The preset's name, as users write it in the configuration. */
@@ -12,30 +12,30 @@ export interface Preset {
   /** Where the requests are counted. A router's counters include failures that never reached the application. */
   readonly kind: 'router' | 'application';
   /**
-   * The variants in the order in which the metrics provider is queried for them. Empty if none of the preset's series
-   * distinguishes the canary from stable.
+   * The alternative sets of metric and label names for this preset, in the order in which they are tried against the
+   * metrics provider. Empty if none of the preset's series distinguishes the canary from stable.
    */
   readonly variants: readonly PresetVariant[];
   /**
-   * Returns variants that can only be derived from the routes, as they are before the rollout changes them. These
-   * variants are tried first.
+   * Returns further sets of selectors for this preset that depend on the route objects, as they are before the rollout
+   * changes them. These are tried before `variants`.
    */
   readonly listRouteVariants?: (routes: readonly KubeObject[], target: Target) => readonly PresetVariant[];
   /**
-   * A selector for stable's series that also include the canary's requests. `why` explains that no analysis is possible
-   * if the provider has only these series.
+   * A selector for series that count the requests of stable and the canary together. If the metrics provider has only
+   * these series, the versions cannot be compared, and `why` explains that to the user.
    */
   readonly blended: { readonly requests: string; readonly why: string } | null;
-  /** Advice on the setup that makes these series appear in the metrics provider. */
+  /** Advice for the user on how to get the preset's series into the metrics provider. */
   readonly advice: string;
 }
 
 /**
- * Plain PromQL selectors with placeholders. Each selects one version by its pods, Deployment or Service. A Service
- * distinguishes the versions only if the canary has its own.
+ * A preset's PromQL selectors, with placeholders. Each selects one version by its pods, Deployment or Service.
+ * Selecting by Service works only if the canary has its own Service.
  *
- * `{{route}}` may expand to several names, so it appears only as a group in a regular expression. If `{{namespace}}` is
- * the last placeholder before it, that is the route's namespace.
+ * `{{route}}` may expand to several names, so it is used only as a group in a regular expression. If the placeholder
+ * before `{{route}}` is `{{namespace}}`, that one expands to the route's namespace.
  */
 export interface PresetSelectors {
   readonly requests: string;
@@ -46,11 +46,14 @@ export interface PresetSelectors {
 
 /** One set of metric and label names under which a preset's series may be exported. */
 export interface PresetVariant extends PresetSelectors {
-  /** The protocol whose failures this variant's status codes reveal. */
+  /**
+   * The protocol whose failed requests these selectors can detect. For example, HTTP status codes do not show which
+   * gRPC calls failed.
+   */
   readonly calls: 'http' | 'grpc' | 'any';
   /**
-   * The canary's selectors, if it is identified by different labels than stable. If unset, the canary uses stable's
-   * selectors with its own names.
+   * The canary's selectors, if its series have different labels than stable's. If unset, stable's selectors are used,
+   * with the canary's names in their placeholders.
    */
   readonly canary?: PresetSelectors;
   /**

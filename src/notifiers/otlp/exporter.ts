@@ -28,8 +28,8 @@ export const toOtlpAttributes = (attributes: OtlpAttributes): readonly object[] 
   });
 
 /**
- * These attributes go on spans and data points instead of the resource. The resource is the runner, and a collector may
- * set the runner pod's Kubernetes attributes there.
+ * Builds the OpenTelemetry attributes that identify the Deployment. They go on spans and data points, not on the OTLP
+ * resource. The resource describes the runner, and a collector may set the same keys there to the runner pod's values.
  */
 export const buildDeploymentAttributes = (facts: ReleaseFacts): OtlpAttributes => ({
   'k8s.namespace.name': facts.namespace,
@@ -119,8 +119,9 @@ const buildOtlpExportRequest = (
 };
 
 /**
- * Detects a `partial_success` response that rejected some data. In Protobuf it is field 1, followed by a length of one
- * or two bytes. Its own field 1 is the rejected count, which is omitted if it is 0.
+ * True if an OTLP response has a `partial_success` that reports rejected data. In the Protobuf encoding,
+ * `partial_success` is field 1, followed by its length in one or two bytes. Its first field is the number of rejected
+ * items, which is omitted if it is 0.
  */
 const isExportPartlyRejected = (responseBody: string): boolean => {
   const { rejectedSpans, rejectedDataPoints } = asRecord(parseJsonObject(responseBody)['partialSuccess']);
@@ -131,8 +132,9 @@ const isExportPartlyRejected = (responseBody: string): boolean => {
 export type OtlpExporter = (items: readonly object[], outbox: NotificationOutbox) => Promise<void>;
 
 /**
- * Returns null if no OTLP endpoint is set, because the default endpoint is never assumed. An invalid variable causes a
- * warning instead of a rejection, because it may be set for the whole runner and meant for other programs.
+ * Creates the exporter for OTLP traces or metrics. Returns null if no endpoint is set, because OpenTelemetry's default
+ * endpoint is never assumed. An invalid OTEL_* variable disables the export with a warning, and does not reject the
+ * release, because the variable may be set for the whole runner and meant for other programs.
  */
 export const createOtlpExporter = (context: NotificationTargetContext, signal: OtlpSignal): OtlpExporter | null => {
   const readOption = createOtlpOptionReader(context, signal);

@@ -18,8 +18,8 @@ type Gauge = readonly [name: string, unit: string, description: string, points: 
 const hasMeasuredValue = ({ canary, stable }: StepMetric): boolean => canary !== null || stable !== null;
 
 /**
- * All metrics are gauges, because a job is too short to compute a counter's rate. The rollout id is not an attribute,
- * because it would create new time series for each release.
+ * Builds the rollout's OTLP metrics. All are gauges, because a job is too short to compute a counter's rate. The
+ * rollout id is not an attribute, because it would create new time series for each release.
  */
 const buildRolloutGauges = (notification: Notification): readonly Gauge[] => {
   const { weight, steps, harm, status, reasonCode } = notification.facts;

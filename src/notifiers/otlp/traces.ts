@@ -27,10 +27,11 @@ const computeSha256Hex = (text: string): string => createHash('sha256').update(t
 const TRACEPARENT_PATTERN = /^(?!ff)[\da-f]{2}-(?!0{32})([\da-f]{32})-(?!0{16})([\da-f]{16})-[\da-f]{2}$/;
 
 /**
- * Uses TRACEPARENT if it is valid. Otherwise the parent is the workflow run's span, with the ids that the collector's
- * GitHub receiver derives (opentelemetry-collector-contrib at 045e588,
- * receiver/githubreceiver/trace_event_handling.go). The job's span id depends on the job's display name, which a step
- * cannot read.
+ * Returns the W3C trace parent for the rollout's spans, which is TRACEPARENT if that variable is valid.
+ *
+ * Otherwise the parent is the workflow run's span, with the ids that the OpenTelemetry Collector's GitHub receiver
+ * derives for it (opentelemetry-collector-contrib at 045e588, receiver/githubreceiver/trace_event_handling.go). The
+ * job's span cannot be the parent, because its id depends on the job's display name, which a step cannot read.
  */
 const resolveTraceparent = ({ environment }: NotificationTargetContext): string => {
   const traceparent = environment['TRACEPARENT']?.trim() ?? '';
@@ -75,8 +76,9 @@ const buildTimelineSpan = (
 };
 
 /**
- * A span can be exported only once, so the rollout's root span ends at its first halt. A later outcome gets only a
- * verdict span.
+ * Builds the rollout's root span, and a child span with its outcome (the verdict span). A span can be exported only
+ * once, so if the rollout halts, its root span ends there. If the rollout is finished later, only another verdict span
+ * is added.
  */
 const buildRootAndVerdictSpans = (
   notification: Notification,

@@ -18,7 +18,10 @@ export interface ChatMessage {
 
 /** A chat service such as Slack or Teams. A `messageId` identifies a message in that service's own format. */
 export interface ChatClient {
-  /** A secret that only this workflow has, used to sign the saved message id. */
+  /**
+   * A secret that only this workflow has. It signs the id of the chat message, which is saved in the rollout state
+   * where others could edit it.
+   */
   readonly secret: string;
   /**
    * Posts a message and returns its id. Returns null if the chat service returns no id, in which case the message
@@ -65,8 +68,9 @@ const editMessageIfChanged = async (
 };
 
 /**
- * Keeps one chat message up to date, and replies to it for events that need attention. If the message cannot be edited,
- * a new one is posted for the start, the end and each event that needs attention, but not for steps.
+ * Keeps one chat message about the release up to date, and replies to it for events that need attention. If the message
+ * cannot be edited, a new one is posted for the release's start, its end and each event that needs attention, but not
+ * for steps.
  */
 export const createChatNotifier =
   (chat: ChatClient): Notify =>
@@ -79,8 +83,8 @@ export const createChatNotifier =
     const messageId = memo.slice(SIGNATURE_LENGTH);
     if (memo === signMessageId(chat, notification, messageId)) {
       const sendReply = async (): Promise<unknown> => chat.reply?.(messageId, buildThreadReply(notification), outbox);
-      // The edit and the reply are sent concurrently. The end of a job has no time for two slow responses, and a
-      // failure of one must not prevent the other.
+      // The chat message is edited and the reply is sent concurrently. A job that is ending has no time to wait for two
+      // slow responses in a row, and a failure of one request must not prevent the other.
       const requests = [
         editMessageIfChanged(chat, messageId, notification, outbox),
         latestEvent.calls ? outbox.sendOnce(latestEvent.key, sendReply) : null,

@@ -15,8 +15,8 @@ export interface NotificationDispatcher {
   notify(notification: Notification): void;
   memos(): NotifierState;
   /**
-   * Waits until all notifications are delivered, the deadline after the final notification passes, or the signal
-   * aborts.
+   * Waits until all notifications are delivered. Gives up when the signal aborts, or when the time limit for the job's
+   * final notification has passed.
    */
   waitForDelivery(giveUpSignal: AbortSignal): Promise<void>;
   /** Stops all deliveries, and logs a warning for each target with an undelivered notification. */
@@ -69,7 +69,8 @@ export const createNotificationDispatcher = (
     },
     notify: (notification) => {
       const isLast = notification.facts.status !== 'running';
-      // The final notification arrives twice, from `report` and from `conclude`, and is sent only once.
+      // The final notification is passed in twice, by the reporter's `report` and `conclude` methods. Only the first is
+      // sent.
       if (isLast && deadline !== null) return;
       deadline = isLast ? clock.now() + FINAL_DELIVERY_TIMEOUT_MS : null;
       const { over } = timeline;
@@ -114,8 +115,8 @@ interface DeliveryQueue {
 /** Slack accepts one message per second in a channel. */
 const MIN_DELIVERY_INTERVAL_MS: Ms = 1_000;
 /**
- * The last retry delay repeats for as long as the job runs, because an approval request must arrive even if no further
- * notification follows it.
+ * The delays between attempts to deliver a notification. The last delay repeats for as long as the job runs, because an
+ * approval request must arrive even if no further notification follows it.
  */
 const RETRY_DELAYS_MS: readonly Ms[] = [1_000, 2_000, 8_000, 30_000, 60_000];
 const MAX_FAILURES_BEFORE_WARNING = 3;
@@ -123,7 +124,10 @@ const MAX_FAILURES_BEFORE_WARNING = 3;
 interface QueueState {
   next: (() => Promise<void>) | null;
   until: Ms | null;
-  /** The end of the queue's own pause between deliveries. The job's final notification cancels this pause. */
+  /**
+   * When the delivery queue's self-imposed pause between two deliveries ends. The job's final notification skips this
+   * pause.
+   */
   pausedUntil: Ms;
   /** The end of the wait that the target requested with Retry-After. This wait is never shortened. */
   rateLimitedUntil: Ms;

@@ -8,7 +8,10 @@ import type { Ms } from '../../util/units.ts';
  */
 type DeliveryFailureKind = 'passing' | 'unanswered' | 'refused';
 
-/** The error message never quotes the target's response, which may repeat the webhook URL or the token. */
+/**
+ * A failure to deliver a notification. The message never quotes the response of the notified service, which may repeat
+ * the webhook URL or the token.
+ */
 export class DeliveryError extends Error {
   readonly trouble: DeliveryFailureKind;
   readonly retryAfterMs: Ms;
@@ -23,8 +26,9 @@ const JSON_CONTENT_TYPE = 'application/json; charset=utf-8';
 const RESPONSE_TIMEOUT_MS: Ms = 15_000;
 const MAX_RESPONSE_BYTES = 1024 * 1024;
 /**
- * A target that accepts requests but responds too late shows a duplicate for each attempt. One duplicate is better than
- * a lost notification, but many are not.
+ * The maximum number of attempts to send a notification that gets no response. If the service accepts the requests but
+ * responds too late, each retry shows up as a duplicate message. One duplicate is better than a lost notification, but
+ * many are not.
  */
 const MAX_ATTEMPTS_WITHOUT_RESPONSE = 2;
 
