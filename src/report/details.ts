@@ -53,7 +53,10 @@ export const buildPodLogsSection = (
   return buildReportSection(inlineText`${podLabel} ${canShowLogs ? 'logs' : 'status'}`, [...blocks, overflowNote]);
 };
 
-/** A warning's first line is its text. Any further lines are a snippet to paste. */
+/**
+ * Builds the report's warnings. A warning's first line is shown as text, and any further lines as a code block to
+ * paste.
+ */
 export const buildWarningsSection = (warnings: readonly string[]): ReportSection | null => {
   const blocks: string[] = [];
   for (const warning of warnings.slice(0, MAX_WARNINGS_SHOWN)) {

@@ -1,5 +1,5 @@
-// Messages refer to a page of the manual as `docs/PAGE.md`. Markdown reports turn that into a link to the running
-// version of the action.
+// Turns references to the manual, which messages write as `docs/PAGE.md`, into links in Markdown reports. Each link
+// points to that page in the version of the action that is running.
 import type { EnvironmentVariables } from '../ports/host.ts';
 import { toSafeLinkUrl } from './escape.ts';
 
@@ -17,8 +17,9 @@ export const getActionSourceUrl = (environment: EnvironmentVariables): string | 
 const DOCS_PATH_PATTERN = String.raw`docs/(?:[a-z0-9-]+/)*[A-Za-z0-9-]+\.md(?:#[a-z][a-z0-9-]*)?`;
 
 /**
- * Also matches code blocks, inline code and links, so that a docs path inside them is skipped. Untrusted text never
- * contains a raw backtick or bracket.
+ * Matches a `docs/PAGE.md` path in Markdown, so that it can be turned into a link. Code blocks, other inline code and
+ * existing links are matched as a whole, so that a path inside them is left alone. Untrusted text cannot fake these,
+ * because its backticks and brackets are escaped.
  */
 const MARKDOWN_TOKEN_PATTERN = new RegExp(
   [

@@ -24,8 +24,8 @@ export interface SizeLimit {
 }
 
 /**
- * GitHub rejects a comment of more than 65,536 characters with status 422. This limit leaves room for the hidden
- * marker.
+ * GitHub rejects a comment of more than 65,536 characters with status 422. The limit here is lower, to leave room for
+ * the hidden HTML comment that identifies the report.
  */
 export const COMMENT_SIZE_LIMIT: SizeLimit = { maximum: 64_000, size: (text) => text.length };
 /** GitHub does not show a step summary that is larger than 1 MiB. */
@@ -78,7 +78,7 @@ export const renderReportDocument = (
 };
 
 /**
- * The space reserved for the notice about omitted sections. It always fits, because the titles are few and come from
- * this code.
+ * The space reserved in a report for the notice that names its omitted sections. The notice always fits, because there
+ * are few section titles, and they are written in this repository.
  */
 const OMISSION_NOTICE_SIZE = 2_000;

@@ -4,8 +4,9 @@
  */
 
 /**
- * Matches control, bidirectional and zero-width characters, line separators, tags and fillers. Newline and tab are
- * handled separately, and the emoji variation selector is harmless.
+ * Matches invisible Unicode characters: control, bidirectional, zero-width, tag and filler characters, and line
+ * separators. Newline and tab are excluded because they are handled separately, and the emoji variation selector
+ * because it is harmless.
  */
 const INVISIBLE_CHARACTERS = /(?![\n\t])(?!\ufe0f)[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/gu;
 
@@ -98,8 +99,8 @@ export const toSafeLinkUrl = (url: string): string | null => {
 };
 
 /**
- * Escapes a text for a marker inside an HTML comment. Only the characters of Kubernetes names and paths are left
- * unencoded.
+ * Escapes a text for the hidden HTML comment that identifies a report on GitHub. Only the characters of Kubernetes
+ * names and paths are left unencoded.
  */
 export const escapeCommentMarkerText = (text: string): string =>
   text

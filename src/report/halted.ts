@@ -219,7 +219,10 @@ const renderShellCommandBlock = (title: string, groups: readonly (string | null)
   return presentGroups.length === 0 ? [] : [`${title}\n\n${toMarkdownCodeBlock(presentGroups.join('\n\n'), 'sh')}`];
 };
 
-/** Finishing and undoing exclude each other, so each gets its own code block that can be pasted as a whole. */
+/**
+ * Renders the shell commands for recovering a halted rollout. A user either finishes the rollout or undoes it, so each
+ * choice gets its own code block that can be pasted as a whole.
+ */
 const renderRecoveryCommandBlocks = (rollout: Rollout): readonly string[] => {
   const { target } = rollout.plan;
   const buildAnnotateGroup = (command: 'promote' | 'abort'): string | null =>
@@ -298,7 +301,8 @@ const buildRevertStableGroup = (rollout: Rollout): string | null =>
 
 const buildManualUndoGroups = (rollout: Rollout): readonly (string | null)[] => {
   const revertStableGroup = buildRevertStableGroup(rollout);
-  // If stable cannot be reverted first, the remaining commands would delete the only version that serves traffic.
+  // Without a command that first reverts stable, no undo commands are offered. The others would delete the canary while
+  // it is the only version that serves traffic.
   if (revertStableGroup === null && !isStableStillOnOldVersion(rollout)) return [];
   const { target } = rollout.plan;
   return [
@@ -396,8 +400,8 @@ export const renderLastObservedState = (rollout: Rollout): string | null => {
 };
 
 /**
- * Describes the serving revision and the remaining recovery steps, for a workload whose canary becomes the next stable,
- * such as a Knative Service.
+ * Describes which revision serves traffic after a halt, and how to recover. This is for a workload whose canary becomes
+ * the next stable, such as a Knative Service.
  */
 const describeHaltedRevisionState = (rollout: Rollout, { stable, title }: RevisionStrategy): readonly InlineText[] => {
   const { target } = rollout.plan;
@@ -416,7 +420,10 @@ const describeHaltedRevisionState = (rollout: Rollout, { stable, title }: Revisi
   ];
 };
 
-/** Renders the advice for a halted rollout of revisions, which has no second Deployment to clean up. */
+/**
+ * Renders the advice for a halted rollout of a workload with its own revisions, such as a Knative Service. There is no
+ * canary Deployment to clean up.
+ */
 const renderHaltedRevisionAdvice = (rollout: Rollout, strategy: RevisionStrategy): readonly string[] => {
   const { target } = rollout.plan;
   const [first, ...rest] = describeHaltedRevisionState(rollout, strategy).map(inlineTextToMarkdown);
@@ -428,7 +435,7 @@ const renderHaltedRevisionAdvice = (rollout: Rollout, strategy: RevisionStrategy
   const annotateCommands = (['promote', 'abort'] as const)
     .filter((command) => (command === 'abort' || rollout.committedAt !== null) && wouldAcceptCommand(rollout, command))
     .map((command) => buildKubectlAnnotateCommand(target, command));
-  // At most one of the two commands is accepted here.
+  // At most one of `promote` and `abort` is accepted here, so the code block is safe to paste as a whole.
   const commands = [...inspectLines.map((line) => (line === null ? null : `${line} -o yaml`)), ...annotateCommands];
   const advice = `**What to do.** ${first}\n${rest.map((line) => `- ${line}`).join('\n')}`;
   if (commands.includes(null)) return [advice];

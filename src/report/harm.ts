@@ -22,7 +22,10 @@ export interface CanaryHarm {
 
 const countClientErrors = (counts: RouteCounts): number => sumMatchingRouteCounts(counts, isClientError);
 
-/** 3xx and 4xx responses count as failures if they caused the rollback, but only those above stable's rate. */
+/**
+ * Counts the user requests that failed on the canary. If 3xx and 4xx responses caused the rollback, those in excess of
+ * stable's rate count as failures too.
+ */
 const countFailedUserRequests = ({ reason }: Rollout, { name, total, counts }: MetricState): number => {
   if (counts === undefined || reason?.cause !== 'client-errors' || reason.metric !== name) return total.canary.failures;
   const stableRate = countClientErrors(counts.stable) / Math.max(1, sumOverRoutes(counts.stable, REQUESTS_KEY));
@@ -31,8 +34,8 @@ const countFailedUserRequests = ({ reason }: Rollout, { name, total, counts }: M
 };
 
 /**
- * Estimates the requests that got no response. The counts end one scrape before the traffic does, so the remainder is
- * extrapolated at the same rate.
+ * Estimates how many requests to the canary got no response. A step's request counts stop one scrape before the step
+ * ends, so the rest of the step is extrapolated at the same rate.
  */
 const estimateUnansweredRequests = ({ reason, plan, steps }: Rollout, { traffic }: MetricState): number | null => {
   if (traffic === undefined || (reason?.cause !== 'unanswered' && reason?.cause !== 'no-users')) return null;
@@ -53,7 +56,8 @@ const areCanaryCountsIncomplete = (
   isPartial === true ||
   (pods?.canary.restarts ?? 0) > 0 ||
   (scrapedUntil !== undefined && scrapedUntil < (traffic.wayBackDoneAt ?? 0)) ||
-  // A router only counts a hanging request when its client gives up.
+  // A router counts a hanging request only when its client gives up. If some clients gave up, more requests may still
+  // hang uncounted.
   sumMatchingRouteCounts(counts?.canary ?? {}, isClientAbortStatus) > 0;
 
 /**

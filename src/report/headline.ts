@@ -69,7 +69,8 @@ const buildControllerHeadline = (rollout: Rollout, now: Ms, workflowMetricCause:
   const name = formatDeploymentInCluster(plan.target.deployment, plan.run.cluster);
   const { to } = formatOldAndNewVersion(plan);
   const title = plan.engine?.title ?? '';
-  // A check of the external controller may have the same name as one of the workflow's metrics.
+  // The metric's name alone does not show that one of the workflow's own metrics failed, because a check of Flagger or
+  // Argo Rollouts may have the same name.
   const isWorkflowMetric =
     reason !== followed?.standing.reason &&
     reason?.code === 'metric-failed' &&
@@ -124,7 +125,10 @@ const RISK_TEXTS: Readonly<Record<RollbackCause, string>> = {
   check: 'stable does not pass a check',
 };
 
-/** Finds the most certain rollback that a pre-flight warning predicts. Dry-run metrics cannot cause a rollback. */
+/**
+ * Finds the rollback that a pre-flight warning predicts, and prefers a certain rollback to a possible one. A possible
+ * rollback by a metric is ignored if all metrics are in dry-run mode.
+ */
 const findPredictedRollback = ({ plan, findings }: PlanDetails): RollbackRisk | null => {
   const decidingMetrics = plan.judgement.mode === 'dry-run' ? [] : plan.metrics.filter(({ dryRun }) => !dryRun);
   const risks = findings
@@ -290,7 +294,10 @@ const describePromotionStage = (rollout: Rollout): InlineText => {
   return inlineText`${shareText}cleaning up`;
 };
 
-/** The headline only names a failed metric. Its numbers are reported below the headline. */
+/**
+ * Formats the rollout's reason for the end of the headline. A failed metric is only named, because its numbers are
+ * reported below the headline.
+ */
 const formatReasonSuffix = ({ reason, plan }: Pick<Rollout, 'reason' | 'plan'>, now: Ms): InlineText => {
   if (reason === null) return inlineText``;
   if (reason.code === 'metric-failed' && reason.metric !== null)

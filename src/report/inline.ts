@@ -12,8 +12,8 @@ export interface InlineText {
 }
 
 /**
- * One part of a line of text. The kind `ours` is a literal from this repository and contains no markup. All other text
- * is untrusted and gets escaped.
+ * One part of a line of report text. A part of kind `ours` is a string literal in this repository's code, and contains
+ * no markup. All other text is untrusted and gets escaped.
  */
 type InlinePart =
   | { readonly kind: 'ours'; readonly text: string }

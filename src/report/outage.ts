@@ -1,4 +1,5 @@
-// Report text for an outage in which stable has no ready pod, on a router that then cannot reach either version.
+// Report text for an outage in which stable has no ready pod, and the router needs one to reach either stable or the
+// canary.
 import type { Rollout } from '../model/rollout.ts';
 import { describeStableRequirement, findUnmetStableRequirement } from '../model/serving.ts';
 import { type InlineText, inlineText, messageToInlineText } from './inline.ts';
@@ -25,8 +26,8 @@ export const explainStableOutage = (rollout: Rollout): InlineText | null => {
 };
 
 /**
- * Advises keeping one stable pod ready while the canary serves all users. The sentence has a leading space, and is
- * empty if the router does not need stable.
+ * Advises keeping one stable pod ready while the canary serves all users. The sentence has a leading space. It is empty
+ * if the router can reach the canary without a ready stable pod.
  */
 export const adviseKeepingStablePodReady = ({ plan }: Rollout): InlineText => {
   const requirement = plan.abilities.needsReadyStable;

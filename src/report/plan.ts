@@ -71,8 +71,8 @@ type MetricWithoutHistory = Exclude<MetricForecast, MetricPowerAnalysis>;
 const hasMetricHistory = (metric: MetricForecast): metric is MetricWithHistory => metric.kind === 'known';
 
 /**
- * Reports the forecast from stable's history: false positives, the regressions that each step detects, the cost of a
- * total failure, and suggested changes.
+ * Reports the forecast from stable's history: false positives, the regressions that each step detects, the harm done by
+ * a canary that fails every request, and suggested changes.
  */
 const buildForecastSections = (plan: Plan, forecast: Forecast | null): readonly (ReportSection | null)[] => {
   if (forecast === null) return [];
@@ -288,7 +288,10 @@ const describeForecastAdvice = (plan: Plan, advice: ForecastAdvice): InlineText 
   }
 };
 
-/** Suggests a single `interval` value if all steps have the same interval, and otherwise a factor for all of them. */
+/**
+ * Formats the suggestion to lengthen the steps: a single `interval` value if all steps have the same interval, and
+ * otherwise a factor by which to multiply each.
+ */
 const formatLongerIntervalSetting = (
   { steps }: Plan,
   { times, firstMs }: ForecastAdvice & { readonly kind: 'interval' },
@@ -368,8 +371,8 @@ const describeComparisonLimits = (metric: CountedSpec | LatencySpec): InlineText
 };
 
 /**
- * Only PromQL queries get their placeholders filled in. Other providers escape names by the rules of their own query
- * languages.
+ * Formats a metric's queries for the plan. Placeholders are filled in only for PromQL, because each other provider
+ * escapes the inserted names by the rules of its own query language.
  */
 const formatMetricQueries = (metric: MetricSpec, target: Target): string => {
   const getVersionQueries = (version: VersionRole): Readonly<Record<string, string>> =>
@@ -401,8 +404,8 @@ const fillKnownPlaceholders = (query: string, names: Readonly<Record<string, str
 const PREFLIGHT_POLLS = 2;
 
 /**
- * Formats a step's real duration with the provider's delay, to be shown after its interval. Empty if the step does not
- * wait for a provider.
+ * Formats how long a step really takes once the metrics provider's delay is added, to be shown after the step's
+ * interval. Empty if the step does not wait for a provider.
  */
 const formatProviderDelaySuffix = (plan: Plan, step: number): string => {
   if (computeMinHoldForProviderDelay(plan, step) === 0) return '';
@@ -456,7 +459,10 @@ export const buildPlanReportSections = (details: PlanDetails): readonly (ReportS
       ]),
 ];
 
-/** The peak is given as resource requests, because the scheduler and quotas count those. */
+/**
+ * Describes the most pods that run at once, with their CPU and memory requests. Requests are shown because the
+ * scheduler and quotas count those.
+ */
 const describePeakResources = ({ pods, cpu, memory }: PeakResources): string => {
   const requests: string[] = [];
   if (cpu !== null) requests.push(formatResourceAmount('cpu', cpu));

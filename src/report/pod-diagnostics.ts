@@ -31,7 +31,10 @@ export const buildPodDiagnosticsSections = (
   buildPodHealthSection(rollout, diagnostics),
 ];
 
-/** Unless the release was rolled back, only errors that stable does not log are shown. */
+/**
+ * Builds the report section on errors in the canary's logs. Unless the release was rolled back, it shows only the
+ * errors that stable does not log.
+ */
 export const buildLogErrorsSection = (
   { phase }: Pick<Rollout, 'phase'>,
   diagnostics: PodDiagnostics | undefined,

@@ -10,7 +10,10 @@ import { toMarkdownCodeBlock } from './escape.ts';
 
 const VERSION_ROLES: readonly VersionRole[] = ['canary', 'stable'];
 
-/** This window contains two samples at Prometheus's default scrape interval of one minute. */
+/**
+ * The window for `rate()` in the report's queries. It contains two samples at Prometheus's default scrape interval of
+ * one minute.
+ */
 const RATE_WINDOW = '2m';
 
 /** The API server truncates a generated name to this length before it appends five characters. */
@@ -18,16 +21,16 @@ const MAX_GENERATED_NAME_PREFIX = 58;
 const MAX_TEMPLATE_HASH_LENGTH = 10;
 
 /**
- * The canary's pods are gone when the report is read, so they are matched by a name pattern. Stable's pattern excludes
- * them.
+ * Builds a regex for the names of one version's pods. The canary's pods are gone when the report is read, so its
+ * queries match them by this pattern. Stable's regex does not match the canary's pods.
  */
 const buildPodNameRegex = (target: Target, version: VersionRole): string => {
   const name = version === 'canary' ? target.canaryDeployment : (target.succeeds?.stable ?? target.deployment);
   // A Knative revision's Deployment is named `NAME-deployment`.
   const base = `${name}${target.succeeds === undefined ? '' : '-deployment'}-`;
   const prefix = base.slice(0, MAX_GENERATED_NAME_PREFIX).replaceAll('.', '[.]');
-  // A truncated pod name may have lost the dash after its hash. Hashes and random suffixes have no vowels, which
-  // distinguishes them from `canary`.
+  // A pod name that the API server truncated may have lost the dash after its template hash. The regex then matches any
+  // ending without vowels. Hashes and random suffixes have none, so stable's pods match and `-canary-` pods do not.
   return base.length + MAX_TEMPLATE_HASH_LENGTH < MAX_GENERATED_NAME_PREFIX
     ? `${prefix}[a-z0-9]+-[a-z0-9]{5}`
     : `${prefix}[^aeiou]+`;
@@ -59,7 +62,7 @@ const buildGraphableExpression = (
     case 'latency':
       return `histogram_quantile(0.99, sum by (le) (${wrapInPromqlRate(bind(histogram))}))`;
     case 'counted':
-      // A counter of failures usually has no series before the first failure.
+      // A counter of failures usually has no series before the first failure, so `or vector(0)` supplies the zero.
       return `(sum(${wrapInPromqlRate(bind(failures))}) or vector(0))\n/ sum(${wrapInPromqlRate(bind(requests))})`;
   }
 };
@@ -96,8 +99,8 @@ export const renderQueryCodeBlocks = (metric: MetricSpec, target: Target): reado
   try {
     return buildPastableQueries(metric, target).map((query) => toMarkdownCodeBlock(query, 'promql'));
   } catch {
-    // Binding throws if a name is unsafe at its position in the query. The report then shows the query with its
-    // placeholders.
+    // Filling in a placeholder throws if the inserted name is unsafe at that position in the query. The report then
+    // shows the query with its placeholders.
     return [toMarkdownCodeBlock(joinConfiguredQueries(metric), 'promql')];
   }
 };

@@ -29,7 +29,8 @@ type CountsByVersion = Readonly<Record<VersionRole, RouteCounts>>;
 const MAX_STATUSES_SHOWN = 5;
 const MAX_ROUTES_SHOWN = 3;
 /**
- * A difference between the versions is only reported from this many requests on, because a smaller one could be chance.
+ * The fewest requests on which the report bases a difference between canary and stable. With fewer, the difference
+ * could be chance.
  */
 const MIN_SIGNIFICANT_REQUESTS = 20;
 
@@ -65,8 +66,8 @@ const countRouteNonSuccesses: RouteCounter = (counts, route) =>
   );
 
 /**
- * Describes the routes where the canary has at least `minExcess` more errors than twice stable's rate explains, worst
- * first.
+ * Describes the HTTP routes on which the canary fails more than stable, worst first. A route is listed if the canary's
+ * errors exceed twice the number expected at stable's error rate by at least `minExcess`.
  */
 const describeWorstRoutes = (
   { canary, stable }: CountsByVersion,
@@ -290,7 +291,8 @@ export const buildResponseBreakdownSection = (rollout: Rollout): ReportSection |
     lines.push(
       warnIfCanaryServedTooFew(rollout, errorMetric.metric) ?? warnIfCanaryServedTooMany(rollout, errorMetric.metric),
     );
-  // This list uses a different bullet from the list above it, because Markdown would otherwise merge the two.
+  // These items use `*` as their bullet, unlike the list above them in the report. Markdown would merge two adjacent
+  // lists with the same bullet.
   const bullets = lines.filter((line) => line !== null).map((line) => `* ${inlineTextToMarkdown(line)}`);
   return buildReportSection(null, [bullets.join('\n')]);
 };

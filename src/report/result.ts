@@ -125,8 +125,8 @@ export const getOutcomeExitCode = (outcome: RunOutcome, failOnRollback: boolean)
 };
 
 /**
- * The final weight for each status of a first release. A Deployment that was removed again has no users, and the share
- * of a halted, unready one is unknown.
+ * The `final-weight` output for each status of a first release. It is 0 if the new Deployment was removed again. It is
+ * unknown if the release halted with the Deployment not ready.
  */
 const FIRST_RELEASE_FINAL_WEIGHTS = {
   planned: null,
@@ -223,14 +223,15 @@ const listOutcomeFindings = (outcome: RunOutcome): readonly ResultFinding[] => {
 const listOutcomeWarnings = (outcome: RunOutcome): readonly string[] => {
   const findings = listOutcomeFindings(outcome).filter(({ severity }) => severity === 'warning');
   if (outcome.kind !== 'finished') return findings.map(({ message }) => message);
-  // A rollout saves its warnings as they are printed, so the rule ids are stripped here.
+  // A rollout saves its warnings as they are printed, including their rule ids. The `result` output lists them without
+  // the ids.
   return outcome.rollout.warnings.map((text) =>
     findings.reduce((stripped, { rule }) => stripped.replace(withRuleId('', rule), ''), text),
   );
 };
 
 /**
- * Builds the `result` output. `cluster` is this run's cluster name, which a rollout's saved name overrides.
+ * Builds the `result` output. `cluster` is this run's cluster name, and is used unless the rollout has a saved one.
  * `earlyFindings` are warnings that were logged before the outcome existed.
  */
 export const buildResultOutput = (
@@ -265,8 +266,8 @@ export const buildResultOutput = (
 };
 
 /**
- * Only these reason codes come with a list of rollouts. A command that was handed to another run has no list, which
- * differs from an empty one.
+ * The reason codes for which the `result` output has a `rollouts` list. A command that was handed to another run omits
+ * the list, because an empty one would mean that no rollout is open.
  */
 const REASONS_WITH_ROLLOUT_LIST: ReadonlySet<string> = new Set(['listed', 'swept', 'sweep-failed']);
 
@@ -327,7 +328,10 @@ interface ResultForecast {
     readonly phi: number;
     readonly tolerance: number;
     readonly requestsPerSecond: number;
-    /** Stable's failure ratio, from 0 to 1. For a latency, this is the share of requests above its first bound. */
+    /**
+     * Stable's failure ratio, from 0 to 1. For a latency metric, this is the share of requests that are slower than the
+     * metric's first latency bound.
+     */
     readonly failureRatio: number;
     /** The smallest regression that is detected in 9 of 10 releases before the plan ends. Null if there is none. */
     readonly seen: { readonly worse: RegressionFactor; readonly seconds: number } | null;

@@ -28,7 +28,10 @@ import {
 
 export const ROLLBACK_DOCS_HINT = `See ${ROLLBACK_DOCS_PAGE}.`;
 
-/** This limit is generous, because a reason can contain a verdict and, after a halt, also the error that followed. */
+/**
+ * The most characters of a rollback's reason to show. The limit is high, because a reason can contain a metric's
+ * verdict and, after a halt, also the error that followed.
+ */
 const MAX_REASON_LENGTH = 1_200;
 
 /**
@@ -79,7 +82,7 @@ const describeKeptCanaryPods = (rollout: Rollout): InlineText | null => {
   return inlineText`Kept without traffic for debugging: ${logs}. Re-run this job to retry. ${inlineCode('command: abort')}, the next release, or a sweep after ${formatTime(until)} deletes them.`;
 };
 
-/** The next step is only shown once the rollback has finished. */
+/** Advises the user what to do after a rollback. Returns null until the rollback has finished. */
 const describeNextStepAfterRollback = ({ phase, reason }: Rollout): InlineText | null => {
   if (phase !== 'rolled-back') return null;
   const advice = reason && getNextStepAfterRollback(reason);
@@ -88,7 +91,10 @@ const describeNextStepAfterRollback = ({ phase, reason }: Rollout): InlineText |
     : inlineText`${messageToInlineText(advice)}. ${ROLLBACK_DOCS_HINT}`;
 };
 
-/** The summary is a Markdown list, so that each item starts a new line wherever the report is rendered. */
+/**
+ * Renders the summary of a rollback as a Markdown list, so that each item starts a new line wherever the report is
+ * rendered.
+ */
 export const renderRollbackSummary = (rollout: Rollout): string =>
   Object.entries({
     'What failed': explainMetricFailure(rollout),

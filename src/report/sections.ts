@@ -43,7 +43,10 @@ const describeRolloutWaits = (rollout: Rollout, now: Ms): readonly InlineText[] 
   return rollout.waits.flatMap((wait) => describeWaitDetails(rollout, wait, wait === mostUrgentWait, now));
 };
 
-/** The headline states the most urgent wait. Its details and the other waits are reported here. */
+/**
+ * Describes one thing that the rollout is waiting for. The headline already states the most urgent wait, so only
+ * further details are added for that one.
+ */
 const describeWaitDetails = (rollout: Rollout, wait: Wait, isInHeadline: boolean, now: Ms): readonly InlineText[] => {
   switch (wait.kind) {
     case 'paused':
@@ -189,7 +192,7 @@ const formatRolloutTimeSpan = (rollout: Rollout, now: Ms): string => {
 
 /** Sums the step intervals that remain. Returns null if the rollout's end does not depend on intervals alone. */
 const estimateRemainingRolloutMs = (rollout: Rollout): Ms | null => {
-  // A wait for a person has no known length.
+  // The remaining time cannot be estimated while the rollout is paused or waiting for approval.
   const isWaitingForPerson = rollout.waits.some(({ kind }) => kind === 'paused' || kind === 'approval');
   if (rollout.phase !== 'progressing' || rollout.checks || isWaitingForPerson) return null;
   const step = getLatestStepRecord(rollout);

@@ -94,8 +94,8 @@ const ROUTE_KIND_ALIASES: Readonly<Record<string, string>> = {
 };
 
 const getRouteKindLabel = (router: string, ref: ObjectRef): string => {
-  // An Ingress is labelled with its controller, because several controllers can split one, each with its own
-  // annotations.
+  // An Ingress is labelled with its ingress controller, such as `alb`, because several controllers can split an
+  // Ingress's traffic, each with its own annotations.
   if (ref.kind === 'Ingress') return router;
   const name = `${ref.kind}.${getApiGroup(ref)}`;
   return Object.hasOwn(ROUTE_KIND_ALIASES, name) ? (ROUTE_KIND_ALIASES[name] ?? '') : ref.kind.toLowerCase();
@@ -187,8 +187,9 @@ const hasExpectedImages = (
   );
 
 /**
- * True if stable was last seen fully rolled out with every analysed image. If the whole pod template is released, the
- * images may be unchanged, so the template must have changed too.
+ * True if stable was last seen fully rolled out with every image that the canary was analysed with. A release of the
+ * whole pod template may keep the same images, so in that case stable's template must also differ from its original
+ * one.
  */
 export const isStableOnNewVersion = (rollout: Rollout): boolean => {
   const { observation, plan } = rollout;

@@ -53,7 +53,10 @@ export const renderStepTable = (rollout: Rollout): string => {
   });
 };
 
-/** A latency column shows the share of slow requests, which its header must explain. */
+/**
+ * The prefix that a metric's column header gets in the step table. A latency column shows the share of slow requests
+ * and not a duration, so its header says "% slow".
+ */
 const COLUMN_UNIT_PREFIXES: Readonly<Record<MetricSpec['kind'], string>> = {
   counted: '',
   latency: '% slow, ',
@@ -65,7 +68,10 @@ const isStepUnanalysed = (rollout: Rollout, record: StepRecord): boolean =>
   hasStepPassedWithoutData(rollout, record) ||
   (record.verdict === 'failed' && rollout.reason?.code === 'metric-no-data');
 
-/** A step at weight 0, such as a cohort's step, is not meant to be analysed, so lack of data is not mentioned. */
+/**
+ * Labels a step that was not analysed. A step at weight 0, such as a cohort's step, is not meant to be analysed, so its
+ * label does not blame a lack of data.
+ */
 const describeUnanalysedStep = ({ weight, verdict }: StepRecord): string =>
   weight === 0 && verdict === 'passed' ? 'not analysed' : 'not analysed: too little data';
 
@@ -105,7 +111,10 @@ const buildStartedStepCells = (
   ];
 };
 
-/** A rollout without a running job has no waits, and counts as paused. */
+/**
+ * Returns the kind of the rollout's most urgent wait, or null. A rollout that its job has left in place records no
+ * waits, and counts as paused.
+ */
 const findCurrentWaitKind = ({ phase, waits }: Rollout): Wait['kind'] | null =>
   phase === 'left' ? 'paused' : (findMostUrgentWait(waits)?.kind ?? null);
 

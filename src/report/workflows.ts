@@ -44,7 +44,10 @@ const CHECK_STATE_LABELS: Readonly<Record<RequestedCheck['state'], string>> = {
 const buildCheckRunLink = ({ run }: RequestedCheck): InlineText =>
   run === null ? EMPTY_INLINE_TEXT : (buildWorkflowRunLink(run.url) ?? EMPTY_INLINE_TEXT);
 
-/** Lists the checks that are currently testing the canary, because one of them may be waiting for approval. */
+/**
+ * Lists the workflow and Job checks that are currently testing the canary. The report shows them because a check's run
+ * may be waiting for a person's approval.
+ */
 export const describeRunningChecks = ({ workflows = [], phase }: Rollout): readonly string[] =>
   workflows
     .filter(({ endedAt }) => endedAt === null && ['preparing', 'progressing'].includes(phase))

@@ -131,8 +131,8 @@ const renderControllerCommandsHint = (rollout: Rollout, { object }: PlannedContr
 };
 
 /**
- * An external controller keeps going after the job has ended. Its rollout is therefore shown as progressing instead of
- * paused, and without pending metrics.
+ * Returns the rollout as a report shows it after the job has ended. Flagger or Argo Rollouts keeps going without the
+ * job, so the rollout is shown as progressing instead of paused. Metrics whose verdict is still pending are left out.
  */
 const toUnmonitoredRollout = (rollout: Rollout): Rollout => ({
   ...rollout,

@@ -51,7 +51,8 @@ const formatAdviceSentence = (text: string | null): InlineText | null =>
 
 const buildRollbackChatLines = (rollout: Rollout): readonly (InlineText | null)[] => {
   const { reason, phase, plan, metrics } = rollout;
-  // While the rollback is in progress, the headline already shows where the traffic is.
+  // While the rollback is in progress, the chat message needs no line about traffic, because its headline says where
+  // the traffic is.
   if (phase !== 'rolled-back') return [explainMetricFailure(rollout)];
   const isFollowed = plan.engine !== undefined;
   const isCounted = !isFollowed || metrics.some(({ sampledAt }) => sampledAt !== null);

@@ -69,8 +69,9 @@ const listRolloutEvents = (rollout: Rollout, headline: string, now: Ms): readonl
 };
 
 /**
- * An external controller does not report when a wait began, so each job would see a different time. The event key
- * therefore uses the step instead.
+ * Lists the notification events for a pause or a pending approval in Flagger or Argo Rollouts. The key that identifies
+ * an event contains the step, not the time at which the wait began. These controllers do not report that time, so each
+ * job would compute a different key for the same wait.
  */
 const listControllerWaitEvents = ({ waits, step, asked }: Rollout, text: string): readonly ReleaseEvent[] =>
   waits.flatMap((wait): readonly ReleaseEvent[] => {
@@ -92,16 +93,16 @@ const listOutcomeOrWaitEvents = (rollout: Rollout, text: string, now: Ms): reado
         calls: reason?.code !== 'superseded',
       },
     ];
-  // A sweep that finds the same halt again must not alert every few minutes. A user's command that ends in a halt does
-  // alert again.
+  // The event's key contains the number of user commands so far. A sweep that finds the same halt every few minutes
+  // therefore alerts only once, while a new command that ends in a halt alerts again.
   if (phase === 'halted')
     return [{ ...buildReleaseEndedEvent(phase, at, text), key: `halted-${rollout.asked.length}` }];
   if (rollout.followed !== undefined) return listControllerWaitEvents(rollout, text);
   const hasWaitOfKind = (kind: string): boolean => phase === 'left' || rollout.waits.some((wait) => wait.kind === kind);
   const events: ReleaseEvent[] = [];
   if (paused !== null && hasWaitOfKind('paused')) {
-    // Only a pause after a cancelled run raises an alert. After `until` the workflow continues, and a user who sent
-    // `pause` already knows.
+    // A pause raises an alert only if a cancelled run caused it. After a pause at `until`, a later job of the workflow
+    // continues the rollout, and a user who sent `pause` already knows.
     const needsAttention = reason?.code === 'cancelled';
     events.push({
       key: `${needsAttention ? 'kept' : 'paused'}-${paused.since}`,
@@ -133,8 +134,8 @@ export const buildReleaseNotification = (subject: ReportSubject, run: RunInfo, n
   switch (subject.kind) {
     case 'running':
     case 'finished':
-      // A release that the external controller has not picked up may still end without changes, and its message would
-      // then stay open forever.
+      // No notification is sent until Flagger or Argo Rollouts has picked up the release. The release may still end
+      // without changes, and its chat message would then show it as in progress forever.
       if (subject.rollout.followed?.standing.phase === 'unnoticed' && subject.rollout.finishedAt === null) return null;
       return assembleNotification(
         buildRolloutFacts(subject.rollout),

@@ -44,9 +44,15 @@ export const createReleaseTimeline = (rollout: Rollout | null, jobAt: Ms): Relea
     .map((time) => ({ ...time, name: 'between two jobs', within: null, withinFrom: null })),
 });
 
-/** Shorter child spans are dropped, because dozens of stages are just one quick request. */
+/**
+ * A child span shorter than this is left out of the release's timeline, because dozens of stages are just one quick
+ * request.
+ */
 const MIN_CHILD_SPAN_MS: Ms = 250;
-/** Limits the number of child spans, which would grow very large if metric data came and went for a day. */
+/**
+ * The most child spans in a release's timeline. Each wait for metric data adds a span, so data that came and went for a
+ * day would add a very large number.
+ */
 const MAX_TIMELINE_SPANS = 2_000;
 
 const isSameActivity = (a: Activity, b: Activity): boolean => a.name === b.name && a.within === b.within;

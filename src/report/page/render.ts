@@ -57,8 +57,8 @@ input { width: 100%; min-height: 44px; margin-top: 1rem; padding: 0 .8rem; font:
 `;
 
 /**
- * The status page also works without this script. It adds the filter and a warning for an outdated page, because a
- * scheduled workflow can stop silently and only the reader's clock reveals that.
+ * The status page's optional script, which adds a filter and warns if the page is outdated. The scheduled workflow that
+ * builds the page can stop silently, and only the clock in the reader's browser reveals that.
  */
 const PAGE_SCRIPT = `
 const [filter, none, old] = ['filter', 'none', 'old'].map((id) => document.getElementById(id));
@@ -220,7 +220,10 @@ const renderPastRolloutsSection = ({ rollouts, reach }: StatusPageHistory): Html
   );
 };
 
-/** The title mentions unread clusters, because they may have open rollouts too. */
+/**
+ * Formats the status page's title. It also counts the clusters that were not read, because they may have open rollouts
+ * too.
+ */
 const formatStatusPageTitle = (open: readonly OpenRolloutSummary[], unreadClusterCount: number): string => {
   const clauses: string[] = [];
   if (open.length === 0) clauses.push(unreadClusterCount === 0 ? 'No rollout is open' : 'No open rollout was seen');

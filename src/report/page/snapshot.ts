@@ -32,12 +32,12 @@ const PAST_ROLLOUT_SCHEMA = z.object({
 
 const HISTORY_SCHEMA = z.object({
   /**
-   * Identifies the run and the repositories that the history was read for, so that later steps need not query GitHub
-   * again.
+   * Identifies the workflow run and the repositories for which the past rollouts were read, so that later steps of that
+   * run can reuse them instead of querying GitHub again.
    */
   key: textSchema,
   rollouts: z.array(PAST_ROLLOUT_SCHEMA),
-  /** A description of how far back the history goes. Null if the history is disabled. */
+  /** A description of how far back the list of past rollouts goes. Null if that list is disabled. */
   reach: textSchema.nullable(),
   problems: z.array(textSchema),
 });

@@ -6,8 +6,8 @@ import { enterStageByName } from './stage.ts';
 const TASK_POLL_INTERVAL_MS: Ms = 1_000;
 
 /**
- * Records the progress of an application's tasks, and leaves the stage's write pending. New progress increases the
- * revision, so that it is saved before the next task runs.
+ * Records the progress of the tasks that release a whole application, and leaves the stage's write pending so that the
+ * tasks continue. New progress increases the state's `revision`, so that the state is saved before the next task runs.
  */
 export const recordApplicationProgress = (
   rollout: Rollout,

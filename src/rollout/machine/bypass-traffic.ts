@@ -21,10 +21,16 @@ export interface BypassTraffic {
  * effect.
  */
 const MIN_BYPASS_REQUESTS = 5;
-/** The bypass query looks back at most this far, because older requests are less relevant to the current traffic. */
+/**
+ * The query for requests that bypass the route looks back at most this far, because older requests say less about the
+ * current traffic.
+ */
 const MAX_LOOKBACK_MS: Ms = 5 * 60_000;
 
-/** Returns the first metric that counts requests without a provider's delay, or null if there is none. */
+/**
+ * Returns the first metric that counts requests and does not come from a delayed provider with time buckets. Returns
+ * null if there is none.
+ */
 const findRequestCountMetric = ({ metrics }: Plan): MetricSpec | null =>
   metrics.find(({ kind, store }) => kind !== 'measured' && store === undefined) ?? null;
 
@@ -40,23 +46,26 @@ export const listBypassMetrics = ({ plan, stage, traffic, undoes }: Rollout): re
 };
 
 /**
- * Returns the time from which every request to stable must have bypassed the route. That is one drain period into the
- * stage, and at most five minutes ago.
+ * Returns the start of the period in which stable is drained, so that any request to it must have bypassed the route.
+ * The period starts one drain period after the stage began, but at most five minutes ago.
  */
 const getBypassWindowStart = ({ stage, plan }: Rollout, now: Ms): Ms =>
   Math.max(stage.since + Math.max(plan.timings.drainMs, plan.timings.settleMs), now - MAX_LOOKBACK_MS);
 
-/** Returns when the bypass query can first be useful: two scrapes after stable should have drained. */
+/**
+ * Returns the earliest useful time to query for requests that bypass the route: two scrapes after stable should have
+ * drained.
+ */
 export const getBypassQueryDueTime = ({ stage, plan }: Rollout): Ms =>
   stage.since + Math.max(plan.timings.drainMs, plan.timings.settleMs) + 2 * Math.max(1_000, plan.timings.counterMs);
 
-/** Returns the start of the time range for the bypass query. */
+/** Returns the start of the time range in which to query for requests that bypass the route. */
 export const getBypassQueryRangeStart = (rollout: Rollout, now: Ms): Ms =>
   Math.min(now, getBypassWindowStart(rollout, now));
 
 /**
- * Records the requests that still reached stable. The new count replaces the previous one, because each query covers
- * the whole window.
+ * Records the requests that reached stable although the route sends it no traffic. The new count replaces the previous
+ * one, because each query covers the whole time range.
  */
 export const recordBypassTraffic = (rollout: Rollout, samples: readonly Sample[], now: Ms): Rollout => {
   const [name] = listBypassMetrics(rollout);
@@ -102,7 +111,8 @@ const estimateBypassRate = (
     Math.max(0.03, 4 * Math.sqrt((expectedShare * (1 - expectedShare)) / requests)) +
     (1.5 * expectedShare * (1 - expectedShare)) / scrapes;
   if (share >= expectedShare - tolerance) return 0;
-  // The rate uses the whole step, because counting starts before the step's weight is confirmed.
+  // The request count is divided by the step's whole duration, because counting starts before the step's weight is
+  // confirmed.
   return (requests * (1 - share / expectedShare)) / ((endedAt - startedAt) / 1000);
 };
 

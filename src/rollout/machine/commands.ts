@@ -63,7 +63,10 @@ export const findCommandRejection = (rollout: Rollout, command: RolloutCommand):
 /** True if the user's own deploy step is about to update stable, or has just done so. */
 export const isAtUserDeployStep = ({ stage }: Rollout): boolean => hasStageFlag(stage, 'awaitsUserDeploy');
 
-/** True if a halted promotion has just been reopened, and can still be undone. */
+/**
+ * True if a run has just taken over a halted promotion, has not polled the cluster yet, and can still undo the
+ * promotion.
+ */
 const isReopenedHaltUndoable = (rollout: Rollout): boolean =>
   rollout.haltedBy !== undefined && rollout.observation === null && canUndoPromotion(rollout);
 
@@ -75,7 +78,8 @@ export const canUndoPromotion = ({ plan, stage }: Rollout): boolean =>
   getWorkloadKind(plan.target).updatesStable && !hasStageFlag(stage, 'isCleanup');
 
 /**
- * True if a promotion is not advancing, because it has just been reopened, or is waiting for a deploy step or a person.
+ * True if a promotion is not advancing, because a run has only just taken it over, or because it is waiting for the
+ * user's deploy step or for a person.
  */
 const isPromotionStopped = (rollout: Rollout): boolean =>
   rollout.observation === null || isAtUserDeployStep(rollout) || hasStageFlag(rollout.stage, 'isFallbackToCanary');
@@ -114,7 +118,8 @@ const applyCommand = (rollout: Rollout, command: RolloutCommand, now: Ms): Rollo
 const resumeRollout = (rollout: Rollout, by: string, now: Ms): Rollout => {
   const approval =
     isAwaitingApproval(rollout) && rollout.approval !== null ? { ...rollout.approval, by } : rollout.approval;
-  // After `until: promotion`, an expired `hold` is handled later, once it is known which version stable runs.
+  // At `until: promotion`, `resume` does nothing once `hold` has expired. The expiry is handled later, when it is
+  // known which version stable runs.
   if (checkHoldExpired(rollout, now) !== null) return rollout;
   const resumedRollout = { ...rollout, paused: null, approval };
   if (rollout.stage.name !== 'read-stable') return resumedRollout;
@@ -158,7 +163,7 @@ export const requestApproval = (rollout: Rollout, now: Ms): Rollout => {
 export const findReachedUntilGate = (rollout: Rollout): string | null => {
   const { until } = rollout.plan.conduct;
   if (until?.kind !== 'weight' || rollout.untilReached || rollout.skipsSteps) return null;
-  // The mirroring step is not one of the user's weights, so `until` does not stop there.
+  // The step that mirrors traffic is not one of the weights that the user configured, so `until` does not stop there.
   if (getCurrentPlannedStep(rollout).mirror !== undefined) return null;
   return getCurrentPlannedStep(rollout).asked >= until.weight ? formatUntilGate(until) : null;
 };

@@ -1,5 +1,5 @@
-// The rollout's state machine. `applyRolloutEvent` records an event, decides the next state, and opens the effects that
-// this state needs.
+// The rollout's state machine. `applyRolloutEvent` records an event, decides the next state, and lists the effects that
+// this state needs: writes, polls, metric queries, saves and timers.
 
 import type { Reason } from '../../model/reason.ts';
 import type { Rollout, RolloutEvent } from '../../model/rollout.ts';
@@ -57,7 +57,7 @@ export const applyRolloutEvent = (rollout: Rollout, event: RolloutEvent): Rollou
   }
 
   current = withStableOutageWarning(current);
-  // The clock advances before a command is applied, so that the time before a `resume` still counts as paused.
+  // The step's clock is updated before a command is applied, so that the time before a `resume` still counts as paused.
   current = advanceStepClock(current, now);
   if (event.kind === 'cancel-requested') current = handleCancellation(current, now);
   if (event.kind === 'commanded') current = handleRolloutCommand(current, event.command, now);
@@ -107,8 +107,8 @@ const makeOneTransition = (rollout: Rollout, now: Ms): Rollout => {
 };
 
 /**
- * Returns to the stage that a failover interrupted. A halted rollout that a sweep reopened only for the failover halts
- * again.
+ * Continues the promotion after a failover has moved all traffic to the version that still has pods. If a sweep
+ * reopened a halted rollout only for that failover, the rollout halts again.
  */
 const continueAfterFailover = (rollout: Rollout, now: Ms): Rollout => {
   if (rollout.checks && rollout.haltedBy !== undefined && rollout.paused === null)
@@ -137,8 +137,8 @@ const isCanaryUndersized = (rollout: Rollout): boolean =>
   (rollout.observation?.canary?.replicas ?? 0) < getCurrentStepReplicas(rollout);
 
 /**
- * True if the canary's backend is in the route again after cleanup. A write whose response was lost can land after the
- * route was restored, and a poll detects that before the Service is deleted.
+ * True if the canary's backend is in the route again after cleanup removed it. An earlier write whose response was lost
+ * can take effect after the route was restored. A poll checks for that before the canary Service is deleted.
  */
 const hasCanaryBackendReappeared = (rollout: Rollout): boolean =>
   hasStageFlag(rollout.stage, 'needsRestoredRoute') &&
@@ -254,7 +254,8 @@ const withPromotionWarnings = (rollout: Rollout): Rollout => {
     if (bypassWarning !== null && !warnings.includes(bypassWarning))
       return { ...rollout, warnings: [...warnings, bypassWarning] };
   }
-  // Without a router, no traffic shifts back to stable, so no metric data is expected.
+  // Without a router, no traffic is shifted back to the updated stable, so there is no reason to warn of missing metric
+  // data.
   if (!hasStageFlag(stage, 'isTrafficReturn') || !plan.abilities.allTraffic) return rollout;
   const missingData = describeMissingStableData(rollout);
   if (missingData === null) return rollout;
@@ -263,7 +264,8 @@ const withPromotionWarnings = (rollout: Rollout): Rollout => {
 };
 
 const finishStep = (rollout: Rollout, now: Ms): Rollout => {
-  // `promote` skips the remaining steps but not the analysis, and a step at weight 0 has no traffic to analyse.
+  // `promote` skips the remaining steps only once the canary has been analysed. A step at weight 0 has no traffic to
+  // analyse, so the rollout first goes on to the next step.
   if (rollout.skipsSteps && !isZeroWeightStep(rollout)) return skipRemainingSteps(rollout, now);
   const isApproved = rollout.approval?.step === rollout.step && rollout.approval.by !== null;
   if (getCurrentPlannedStep(rollout).approval && !isApproved && !rollout.skipsSteps)

@@ -17,8 +17,9 @@ import { hasStageFlag } from '../../model/stage-flags.ts';
 import { formatDuration, formatTime } from '../../util/format.ts';
 import type { Ms, VersionRole } from '../../util/units.ts';
 
-// A provider with time buckets reports a period only well after it has ended. Data that cannot have arrived yet does
-// not count as missing, and the weight does not rise until the provider has reported the end of the step.
+// A metrics provider that aggregates data in time buckets reports each bucket only well after it has ended. Data that
+// cannot have arrived yet does not count as missing. The weight does not rise until the provider has reported the end
+// of the step.
 
 /**
  * Returns how far a provider's newest data may lag beyond its usual delay before the provider counts as having stopped.
@@ -40,8 +41,8 @@ const getLastReportedBucketEnd = (rollout: Rollout, { toldUntil }: MetricState):
   toldUntil?.[getVersionUnderTest(rollout)] ?? 0;
 
 /**
- * Returns when the metrics provider should have the data for the end of the step, or 0 if no provider with time buckets
- * is awaited.
+ * Returns when a delayed metrics provider should have the data for the end of the step. Returns 0 if the rollout is not
+ * waiting for such a provider.
  */
 export const getProviderDataReadyTime = (rollout: Rollout): Ms => {
   const provider = findAwaitedMetricsProvider(rollout.plan);
@@ -79,8 +80,8 @@ const getNewestSampleTime = (sample: Sample | undefined): Ms => {
 };
 
 /**
- * True if the time bucket that starts at `boundary` may contain failures of an earlier canary. That is assumed if it
- * starts before this rollout and the previous bucket had failures.
+ * True if the metrics provider's time bucket that starts at `boundary` may contain failures of an earlier rollout's
+ * canary. That is assumed if the bucket starts before this rollout, and the bucket before it had failures.
  */
 const mayHoldEarlierCanaryFailures = (
   { startedAt }: Rollout,
@@ -96,8 +97,8 @@ const mayHoldEarlierCanaryFailures = (
 };
 
 /**
- * Drops the points from before this canary got users. Failures of mirrored requests, or of an earlier canary with the
- * same name, must not count against it, however late they arrive.
+ * Drops the data points from before the canary got users. Failures of mirrored requests, or of an earlier canary with
+ * the same name, must not count against this canary, however late the metrics provider reports them.
  */
 const dropDataBeforeCanaryStart = (
   rollout: Rollout,

@@ -93,9 +93,11 @@ const describeMetricSamples = (before: Rollout, event: RolloutEvent): readonly J
   if (event.kind !== 'sampled') return [];
   const effect = before.open.find(({ id }) => id === event.effect);
   if (effect?.kind !== 'query') return [];
-  // Samples are described from the state right after they were recorded, because a new weight resets the counts.
+  // The log lines are built from the state right after the samples were recorded. The same event may also start a new
+  // weight, which resets the request counts.
   const recorded = recordRolloutEvent(before, event);
-  // A verdict may have ended the phase in which the sample was taken, so the lines are grouped under the earlier phase.
+  // The log lines are grouped under the phase in which the samples were taken, because a verdict on these samples may
+  // already have ended that phase.
   const entries: JournalEntry[] = [];
   for (const name of effect.metrics) {
     const state = recorded.metrics.find((metric) => metric.name === name);
@@ -137,7 +139,7 @@ const describePassedStep = (before: Rollout, event: RolloutEvent, after: Rollout
   const step = after.steps[before.step];
   const outcome =
     step !== undefined && hasStepPassedWithoutData(after, step) ? 'Step ended without analysis' : 'Step passed';
-  // The metrics come from the state before the next step, because a new weight resets the counts.
+  // The log line shows the metrics from before the next step began, because a new weight resets the request counts.
   const metrics = describeAllMetrics(recordRolloutEvent(before, event), event.now);
   return [createLogEntry(before, event.now, joinSentences(outcome, metrics))];
 };
@@ -146,7 +148,7 @@ const describePassedStep = (before: Rollout, event: RolloutEvent, after: Rollout
 
 const describeErrorsAndWarnings = (before: Rollout, event: RolloutEvent, after: Rollout): readonly JournalEntry[] => {
   if (event.kind === 'written' && event.outcome.kind !== 'done') {
-    // A failed migration is logged by the rollback that follows.
+    // A failed migration Job is not logged here, because the rollback that follows logs it.
     if (event.outcome.code === 'migration-failed') return [];
     return [createLogEntry(before, event.now, `Could not apply a change: ${event.outcome.reason}`, 'warning')];
   }
@@ -156,8 +158,8 @@ const describeErrorsAndWarnings = (before: Rollout, event: RolloutEvent, after: 
   if (event.kind === 'save-failed')
     return [createLogEntry(before, event.now, `Could not save the rollout state: ${event.reason}`, 'warning')];
   const loadError = after.load?.trouble ?? null;
-  // With `route: replicas`, the canary has no pod until the `shift` stage has started one, so load errors are expected
-  // then.
+  // With `route: replicas`, the canary has no pod until the `shift` stage has started one. Errors of the requests that
+  // `load` generates are expected during that stage, and are not logged.
   if (loadError !== null && loadError !== before.load?.trouble && !hasStageFlag(after.stage, 'setsStepWeight'))
     return [createLogEntry(after, event.now, `Could not analyse \`load\`: ${loadError}`, 'warning')];
   const warnings = after.warnings.slice(before.warnings.length);

@@ -7,7 +7,10 @@ import type { Ms } from '../../util/units.ts';
 
 /** The canary counts as drained after this long without a request, however few scrapes that covers. */
 const DRAINED_AFTER_MS: Ms = 10_000;
-/** A period without requests is evidence of a drain only if at least this many were expected in it. */
+/**
+ * A period without requests shows that the canary has drained only if its earlier request rate predicts at least this
+ * many requests in that period.
+ */
 const MIN_EXPECTED_REQUESTS = 20;
 /** The number of scrapes before the drain from which the expected request rate is computed. */
 const RATE_SAMPLE_SCRAPES = 4;
@@ -32,17 +35,20 @@ export const shouldReadDrainCounters = ({ stage, plan, traffic }: Rollout): bool
 
 const getDrainStartTime = ({ stage }: Rollout): Ms => stage.verifiedAt ?? stage.since;
 
-/** Returns the earliest time at which there can be enough scrapes to confirm the drain. */
+/** Returns the earliest time at which there can be enough scrapes to confirm that the canary has drained. */
 export const getDrainQueryDueTime = (rollout: Rollout): Ms =>
   getDrainStartTime(rollout) + countIdleScrapesForDrain(getScrapeIntervalMs(rollout)) * getScrapeIntervalMs(rollout);
 
-/** Returns the start of the time range for the drain query. The range includes some scrapes from before the drain. */
+/**
+ * Returns the start of the time range for the query that checks whether the canary has drained. The range includes some
+ * scrapes from when it still had traffic.
+ */
 export const getDrainQueryRangeStart = (rollout: Rollout): Ms =>
   getDrainStartTime(rollout) - (RATE_SAMPLE_SCRAPES + 1) * getScrapeIntervalMs(rollout);
 
 /**
- * Returns the time between two drain queries. Each pod is scraped at its own time, so the query is repeated more often
- * than the scrape interval.
+ * Returns the time between two queries that check whether the canary has drained. Each pod is scraped at its own time,
+ * so the query is repeated more often than the scrape interval.
  */
 const getDrainQueryIntervalMs = (rollout: Rollout): Ms => Math.min(getScrapeIntervalMs(rollout) / 2, 2_000);
 
@@ -79,7 +85,7 @@ const computeCounterRateBeforeDrain = (points: Points, until: Ms): number => {
   return (last[1] - first[1]) / (last[0] - first[0]);
 };
 
-/** Returns the points at or after `since` during which the counter has kept its latest value. */
+/** Returns a counter's data points since its value last changed, leaving out those before `since`. */
 const listPointsSinceLastChange = (points: Points, since: Ms): Points => {
   const lastChangeIndex = points.findLastIndex(([, value], index) => index > 0 && value !== points[index - 1]?.[1]);
   return points.slice(Math.max(0, lastChangeIndex)).filter(([at]) => at >= since);
@@ -88,7 +94,7 @@ const listPointsSinceLastChange = (points: Points, since: Ms): Points => {
 /**
  * True if the counters show that the canary gets no more requests. A query may read any kind of counter, so the test is
  * cautious:
- * - A counter that keeps rising prevents the result, even if it counts something other than requests.
+ * - A counter that keeps rising means that the canary is not drained, even if it counts something other than requests.
  * - A counter that did not rise steadily under traffic is no evidence of a drain.
  * - A pod that was busy and has no newer scrapes is not assumed to be drained.
  */

@@ -4,9 +4,9 @@ import type { Ms } from '../../util/units.ts';
 import { countIdleScrapesForDrain, shouldReadDrainCounters } from './drain-counters.ts';
 
 /**
- * Returns null once the canary is drained, and otherwise a phrase for the pending wait. A metric that counts requests
- * confirms the drain with one or two scrapes that show none. Without that, the rollout waits for the `drain` period,
- * and at least for the router's settle time.
+ * Describes what the canary's drain is still waiting for, or returns null once the canary is drained. A metric that
+ * counts requests confirms the drain with one or two scrapes that show no new request. Without that confirmation, the
+ * rollout waits for the `drain` period, and at least as long as the router needs to apply a change.
  */
 export const describeDrainWait = (rollout: Rollout, now: Ms): string | null => {
   if (now >= getDrainDeadline(rollout)) return null;
@@ -23,8 +23,8 @@ export const describeDrainWait = (rollout: Rollout, now: Ms): string | null => {
     countedMetric !== undefined &&
     countedMetric.noDataSince === null &&
     countedMetric.quietScrapes >= countIdleScrapesForDrain(counterMs);
-  // Every canary pod must appear in the metric. Pods started for the next weight get users at once, but are discovered
-  // some scrapes later, and their failures count too.
+  // The canary counts as drained only once the metric covers all of its pods. Pods started for the next weight get
+  // users at once, but are first scraped later, and their failed requests must be counted too.
   return isQuiet && computeScrapedPodShare(rollout, countedMetric, 'canary') === 1 ? null : 'the canary to drain';
 };
 

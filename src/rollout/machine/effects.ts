@@ -23,8 +23,9 @@ const SAVE_INTERVAL_MS: Ms = 10_000;
 type NewEffect<Kind extends Effect['kind']> = Omit<Extract<Effect, { kind: Kind }>, 'id' | 'since'>;
 
 /**
- * Opens the effects that are due. At most one forward write, rollback write, poll, query, save and timer is open at a
- * time.
+ * Adds the effects that are due to the rollout's `open` list, from which the reconcile loop starts them. At most one of
+ * each of these is open at a time: a write that advances the rollout, a rollback write, a poll, a metric query, a save
+ * and a timer.
  */
 export const withDueEffects = (rollout: Rollout, now: Ms): Rollout => {
   if (isTerminalPhase(rollout.phase)) return { ...rollout, open: [] };
@@ -59,8 +60,9 @@ const hasOpenEffect = (rollout: Rollout, kind: Effect['kind']): boolean =>
   rollout.open.some((effect) => effect.kind === kind);
 
 /**
- * Returns when the state must next be saved. A failed save shares the stage's retry time with the writes. While a
- * rollback returns traffic, the save has its own retry delay, so that it never delays the rollback.
+ * Returns when the rollout's state must next be saved. Normally a failed save and a failed write share one retry time,
+ * so each delays the other. While a rollback returns traffic, the save has its own retry delay, so that it never delays
+ * the rollback.
  */
 const getStateSaveDueTime = ({ stage, revision, savedRevision, savedAt }: Rollout): Ms => {
   const dueAt = savedRevision < revision ? 0 : savedAt + SAVE_INTERVAL_MS;
@@ -82,9 +84,10 @@ const scheduleStageWrite = (rollout: Rollout, now: Ms): Rollout => {
   if (intent === null || stage.write.kind === 'done' || now < stage.retryAt) return rollout;
   const lane = isRollbackWrite(intent) ? 'way-back' : 'forward';
   if (open.some((effect) => effect.kind === 'write' && (effect.lane === lane || !effect.superseded))) return rollout;
-  // The autoscaler's original `minReplicas` is restored only when no write that raises it can land afterwards.
+  // The autoscaler's original `minReplicas` is not restored while a write that raises it is in flight. That write could
+  // land later, and leave the minimum raised.
   if (hasStageFlag(stage, 'awaitsAutoscalerResize') && hasOpenEffect(rollout, 'resize')) return rollout;
-  // A forward write waits until the state is saved. A rollback never does.
+  // A write that advances the rollout waits until the state is saved. A rollback's write never waits for a save.
   if (lane === 'forward' && rollout.savedRevision < rollout.revision) return rollout;
   return addEffect(recordWriteSent(rollout, intent, now), { kind: 'write', intent, lane, superseded: false }, now);
 };
@@ -95,8 +98,8 @@ const scheduleAutoscalerResize = (rollout: Rollout, now: Ms): Rollout => {
 };
 
 /**
- * Records the timestamps that hold as soon as a write is sent, because the write may take effect whatever its response
- * is.
+ * Records when the point of no return was passed, the canary first got users or the rollback was sent. These times are
+ * recorded as soon as the write is sent, because it may take effect whatever its response is.
  */
 const recordWriteSent = (rollout: Rollout, intent: WriteIntent, now: Ms): Rollout => {
   const { traffic } = rollout;
@@ -134,7 +137,10 @@ const scheduleSmokeTests = (rollout: Rollout, now: Ms): Rollout => {
   return addEffect(rollout, { kind: 'smoke' }, now);
 };
 
-/** Opens the next round of generated requests, or drops the open one if no more requests must be sent. */
+/**
+ * Schedules the next round of the requests that `load` generates, or cancels the current round if no more requests must
+ * be sent.
+ */
 const scheduleLoadRound = (rollout: Rollout, now: Ms): Rollout => {
   if (!shouldSendLoad(rollout)) return { ...rollout, open: rollout.open.filter(({ kind }) => kind !== 'load') };
   if (hasOpenEffect(rollout, 'load')) return rollout;

@@ -59,14 +59,14 @@ export const findRolloutFailure = (rollout: Rollout, now: Ms): Reason | null => 
 
 const checkRolloutTimeout = (rollout: Rollout, now: Ms): Reason | null => {
   const { timeoutMs } = rollout.plan.timings;
-  // Time spent paused between jobs does not count, because `hold` limits it.
+  // Time spent paused between jobs does not count towards `timeout`, because the `hold` input already limits it.
   if (now - rollout.startedAt - rollout.leftMs < timeoutMs) return null;
   return createFailureReason('timeout', `The rollout exceeded its timeout of ${formatDuration(timeoutMs)}`);
 };
 
 /**
- * True until stable's autoscaler is pinned. Before that, it may scale stable down, and pinning it restores the
- * replicas.
+ * True until the rollout has pinned the minimum of stable's autoscaler. Until then, a scale-down of stable is not a
+ * failure: the autoscaler may cause it, and pinning the minimum restores the replicas.
  */
 const isAutoscalerPinPending = ({ plan, phase, stage }: Rollout): boolean =>
   plan.target.autoscaler !== null && phase === 'preparing' && hasStageFlag(stage, 'precedesAutoscalerPin');
@@ -136,8 +136,8 @@ const checkSmokeTestResult = (rollout: Rollout): Reason | null => {
 };
 
 /**
- * True if the canary has had ready pods and gets user requests. With `route: replicas`, that holds only in the `bake`
- * stage, because its pods start during the shift.
+ * True if the canary has had ready pods and gets user requests. With `route: replicas`, that is true only while a step
+ * holds its weight (the `bake` stage), because the canary's pods are still starting while the weight is being set.
  */
 const isCanaryServingUsers = ({ committedAt, plan, stage, traffic }: Rollout): boolean =>
   committedAt === null &&
@@ -191,7 +191,8 @@ const checkServiceEndpoints = (
   if (canary?.endpoints === 0)
     return createFailureReason('canary-not-ready', `Service ${canaryService} has no endpoints`);
   if (!hasStageFlag(stage, 'holdsStep') || verification?.kind !== 'pending' || verification.taken !== true) return null;
-  // A light poll does not show which Service is missing. A full poll follows at once.
+  // The routine poll during a step does not read EndpointSlices, so it cannot show which Service is missing. The
+  // decision is left to the full poll that follows at once.
   if (canary?.endpoints === null) return null;
   if (stable?.endpoints === 0)
     return createFailureReason('stable-changed', `Service ${service ?? ''} no longer selects any stable pod`);
@@ -221,14 +222,14 @@ const getStageTimeoutReasonCode = ({ plan, stage }: Rollout, definition: StageDe
   plan.abilities.unit === 'pods' && hasStageFlag(stage, 'setsStepWeight') ? 'canary-not-ready' : definition.code;
 
 /**
- * How long a rollback or a committed promotion waits for an unreachable API server. Replacing a control plane takes
- * minutes. Earlier stages give up sooner.
+ * How long a rollback, or a promotion past the point of no return, waits for an unreachable API server. Replacing a
+ * control plane takes minutes. Earlier stages give up sooner.
  */
 const MAX_API_OUTAGE_MS: Ms = 10 * 60_000;
 
 /**
- * The stages of a whole application may take as long as `timeout`, but they fail if their tasks get no response for
- * this long.
+ * A stage that releases a whole application may take as long as `timeout`, but it fails if its tasks get no response
+ * for this long.
  */
 const MAX_TASK_STALL_MS: Ms = 60_000;
 

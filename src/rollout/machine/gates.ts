@@ -1,5 +1,5 @@
-// Handles the `until` input of a job that takes over a rollout. Only a job that comes after a gate in the workflow may
-// pass that gate.
+// Handles the `until` input of a job that takes over a rollout. `until` sets a gate, at which a job ends and leaves the
+// rollout paused. Only a job that comes after that gate in the workflow may continue past it.
 
 import type { Rollout } from '../../model/rollout.ts';
 import { isStableUpdatedUnderTraffic } from '../../model/serving.ts';

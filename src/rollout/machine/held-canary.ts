@@ -33,7 +33,10 @@ export const withFailedCanaryKept = (rollout: Rollout, now: Ms): Rollout => ({
   held: { since: now, until: now + rollout.plan.conduct.holdMs },
 });
 
-/** Keeps a rollback that another job finishes from holding the canary, because that job's purpose is to clean up. */
+/**
+ * Disables `on-failure: hold` for a rollback that a later job takes over. That job's purpose is to clean up, so it must
+ * not keep the failed canary's pods.
+ */
 export const disableKeepingFailedCanary = (saved: Rollout): Pick<Rollout, 'held'> =>
   saved.plan.conduct.onFailure === 'hold' ? { held: saved.held ?? null } : {};
 

@@ -46,7 +46,10 @@ export interface PlanInputs {
    * The scrape interval of the metrics provider. It is null if there are no metrics, or if it could not be determined.
    */
   readonly scrapeIntervalMs: Ms | null;
-  /** The scrape interval for counters alone, if they come from a faster source. */
+  /**
+   * The scrape interval of the request counters, if the action scrapes them itself. Null if only the metrics provider's
+   * interval applies.
+   */
   readonly counterIntervalMs: Ms | null;
   /** The minimum time between two counter queries to the metrics provider. */
   readonly paceMs: Ms;
@@ -55,7 +58,7 @@ export interface PlanInputs {
   readonly metrics: readonly MetricSpec[];
   /** The calibration from stable's history, for each metric that uses the sequential test. */
   readonly calibrations: Readonly<Record<string, Omit<Calibration, 'part'>>>;
-  /** The number of objects that one light poll of the cluster reads. */
+  /** The number of objects that one routine poll of the cluster reads during a step. */
   readonly readsPerPoll: number;
   /** The user's smoke tests, with their ports resolved. */
   readonly smoke: readonly PlannedCheck[];
@@ -141,8 +144,9 @@ const checkTimeoutCoversProviderDelay = (plan: Plan): Finding | null => {
 };
 
 /**
- * Returns a finding if a metric needs stable traffic that the steps do not provide. At 100%, stable gets none, so
- * neither a relative threshold nor counts that start there can be analysed.
+ * Returns a finding if the weights leave a metric without stable traffic to compare with. Stable gets no traffic at
+ * 100%. A threshold relative to stable then cannot be checked, and neither can request counts if 100% is the first
+ * weight.
  */
 const checkStableHasTrafficToCompare = (
   steps: readonly StepSpec[],
@@ -161,7 +165,8 @@ const checkStableHasTrafficToCompare = (
     );
   }
   const countedMetric = metrics.find((metric) => metric.kind !== 'measured' && !metric.dryRun);
-  // With `route: selector`, the step at weight 0 measures stable's baseline.
+  // With `route: selector`, a first weight of 100% is allowed, because the step at weight 0 before it measures stable's
+  // baseline.
   if (countedMetric !== undefined && !hasBaseline && steps.find(({ weight }) => weight > 0)?.weight === ALL_TRAFFIC) {
     return buildNoBaselineFinding(
       `The first weight is 100%, so metric ${countedMetric.name} has no stable traffic to compare with`,
@@ -188,7 +193,8 @@ const planWeightedSteps = (spec: Spec, { stableReplicas, abilities }: PlanInputs
   const countPodsForShare = (share: BasisPoints): number =>
     Math.max(1, Math.ceil((share / ALL_TRAFFIC) * stableReplicas));
   const hasCohort = spec.match !== undefined;
-  // The size of a `match` cohort is unknown, so the canary starts with as many pods as the rollout will need anyway.
+  // The traffic share of a `match` cohort is unknown, so the canary starts with enough pods for the highest weight that
+  // it will get in this rollout.
   const maxWeight = spec.surroundings.promoteAt === 'last-step' ? (spec.steps.at(-1)?.weight ?? 0) : ALL_TRAFFIC;
   const steps = spec.steps.map(({ weight: configuredWeight, intervalMs, approval }): PlannedStep => {
     const weight = roundToRouterWeight(configuredWeight, abilities.granularity);
@@ -255,7 +261,7 @@ const planReplicaSteps = (spec: Spec, { stableReplicas }: PlanInputs): Result<St
   const steps = replicaSteps.value.map(({ asked: configuredWeight, weight, canaryReplicas, merged }) => {
     const step = configuredSteps.find((candidate) => candidate.weight === configuredWeight);
     const intervalMs = step?.intervalMs ?? 60_000;
-    // A merged step needs approval if any of its original steps did.
+    // If several configured weights were merged into one step, that step needs approval if any of them did.
     const approval = configuredSteps.some(
       (candidate) => candidate.approval && [configuredWeight, ...merged].includes(candidate.weight),
     );
@@ -271,7 +277,8 @@ const planReplicaSteps = (spec: Spec, { stableReplicas }: PlanInputs): Result<St
 };
 
 const checkScrapeInterval = ({ scrapeIntervalMs, ahead, metrics }: PlanInputs): readonly Finding[] => {
-  // The interval is rounded, because scrapes come a few milliseconds late.
+  // The measured scrape interval is rounded to seconds, because scrapes come a few milliseconds late, and an interval
+  // of 15s must not count as longer than 15s.
   const seconds = Math.round((scrapeIntervalMs ?? 0) / 1000);
   if (ahead?.metrics.length === metrics.length || seconds <= DEFAULT_SCRAPE_INTERVAL_MS / 1000) return [];
   const message = `The scrape interval is ${seconds}s, which delays the detection of a bad release by as much`;
@@ -315,7 +322,8 @@ const computePlanTimings = (spec: Spec, inputs: PlanInputs): Timings => {
     counterMs,
     sampleMs: Math.max(inputs.paceMs, Math.min(counterMs, DEFAULT_SCRAPE_INTERVAL_MS)),
     minWindowMs: 4 * scrapeMs,
-    // `query` metrics need no minimum here, because the stage waits until they have a value.
+    // `returnMs` is the shortest analysis of the updated stable. `query` metrics do not lengthen it, because the stage
+    // waits anyway until they have a value.
     returnMs: Math.max(2_000, hasCountedMetric ? 2 * counterMs : 0, Math.min(shortestIntervalMs / 4, 15_000)),
   };
 };

@@ -84,7 +84,10 @@ export const recordMetricSamples = (
   return warnOfLargeBursts({ ...updatedRollout, metrics });
 };
 
-/** From this burst size on, a regression needs ten times as many failures to be detected. */
+/**
+ * Failures count as coming in large bursts from this burst size on. A regression then needs at least ten times as many
+ * failures to be detected.
+ */
 const MIN_LARGE_BURST_SIZE = 10;
 
 /**
@@ -164,15 +167,15 @@ export const recordPodRestarts = (
   );
 
 /**
- * Returns when to query next. The interval is counted from the previous request, but a slow provider gets a break of at
- * least half the interval after its response.
+ * Returns when to query the metrics provider next. The interval is counted from the previous request, but a slow
+ * provider gets a break of at least half the interval after its response.
  */
 const computeNextQueryTime = (intervalMs: Ms, queriedAt: Ms, now: Ms): Ms =>
   Math.max(queriedAt + intervalMs, now + intervalMs / 2);
 
 /**
- * For this long after a weight change, every scrape is queried. A bad release does most harm before its first data is
- * analysed.
+ * For this long after a weight change, metrics are queried as often as they are scraped. A bad release does most of its
+ * harm before the first data at the new weight is analysed.
  */
 const NEW_WEIGHT_PERIOD_MS: Ms = 10_000;
 /**
@@ -190,8 +193,8 @@ const getQueryIntervalMs = (rollout: Rollout, spec: MetricSpec, now: Ms): Ms => 
 };
 
 /**
- * Brings the next query forward for metrics whose pods were scraped directly. This depends on the samples and not on
- * the plan, because pods may stop responding and another job may have other RBAC permissions.
+ * Brings the next query forward for metrics whose pods were scraped directly. The samples show whether that happened.
+ * The plan cannot, because pods may stop responding, and a job that takes over may have other RBAC permissions.
  */
 const withFasterDirectScrapes = (rollout: Rollout, samples: readonly Sample[], queriedAt: Ms, now: Ms): Rollout => {
   const names = samples.filter(({ isAhead }) => isAhead === true).map(({ metric }) => metric);
@@ -256,9 +259,12 @@ const recordDryRunFailure = (rollout: Rollout, metric: MetricState, now: Ms): Me
 };
 
 /**
- * Selects between a query's full range and its shortened range. The updated stable has had traffic for only seconds, in
- * which a good version may miss a threshold that is meant for minutes. Its shortened range is therefore used only if
- * the full range, which includes the old version, also fails.
+ * Selects which result of a `query` metric to analyse: the one over the query's full time range, or the one over a
+ * range shortened to exclude older data.
+ *
+ * The shortened range is preferred, except for the updated stable. That has had traffic for only seconds, in which a
+ * good version may miss a threshold that is meant for minutes. Its shortened range is therefore used only if the full
+ * range, which includes the old version, also fails.
  */
 const selectSampleToAnalyse = (
   spec: MeasuredSpec,

@@ -8,8 +8,8 @@ import { formatCount, formatWeight } from '../../util/format.ts';
 import { ALL_TRAFFIC, type BasisPoints } from '../../util/units.ts';
 
 /**
- * This many requests are enough to reveal a serious fault. If this many were expected and none arrived, that is not
- * chance.
+ * The fewest requests that are enough to reveal a serious fault in a version. If this many were expected and none
+ * arrived, that is not chance.
  */
 export const MIN_MEANINGFUL_REQUESTS = 20;
 
@@ -24,7 +24,8 @@ const findTrafficShareMetric = ({ plan, metrics }: Rollout): MetricState | undef
  * because, in a short step, one version may have been counted for a scrape longer than the other.
  */
 const computeCanaryRateShare = ({ share, shareMs }: MetricState): number | null => {
-  // A state saved by an earlier version of the action has no counting periods, so plain counts are used.
+  // A state saved by an earlier version of the action does not record for how long each version's requests were
+  // counted. The share is then computed from counts instead of rates.
   if (shareMs === undefined) return share.canary / (share.canary + share.stable);
   if (shareMs.canary === 0 || shareMs.stable === 0) return null;
   const canaryRate = share.canary / shareMs.canary;
@@ -51,9 +52,10 @@ export const computeObservedShare = (
 };
 
 /**
- * Returns the lowest canary share that the counts allow. The share by rate is too high if one sample spans the time
- * before the canary grew. The share by count is too high if stable was counted for a shorter time. Both are too high if
- * the provider lacks some of stable's pods.
+ * Returns a lower bound for the canary's traffic share. It takes the lower of two estimates, because either can be too
+ * high. The share of the request rate is too high if one sample spans the time before the canary grew. The share of the
+ * request count is too high if stable was counted for a shorter time. The result is also corrected for stable pods that
+ * the metrics provider has not scraped, which inflate both.
  */
 const computeShareLowerBound = (rollout: Rollout, state: MetricState): number => {
   const { canary, stable } = state.share;
@@ -62,8 +64,8 @@ const computeShareLowerBound = (rollout: Rollout, state: MetricState): number =>
 };
 
 /**
- * The model of one client that keeps its connection to the canary: its requests per second, and the bounds on the
- * traffic share that it may explain.
+ * Assumptions about a single client that keeps its connection to the canary, and so raises the canary's traffic share
+ * above its weight: the client's requests per second, and the least and most excess share that is tolerated for it.
  */
 const STICKY_CLIENT = { rps: 2, minShare: 0.08, maxShare: 0.4 } as const;
 
@@ -94,10 +96,12 @@ export const checkObservedShare = (rollout: Rollout): Reason | null => {
     return null;
   const spec = rollout.plan.metrics.find(({ name }) => name === state.name);
   const isPreset = spec?.kind !== 'measured' && spec?.signals !== undefined;
-  // Partial counts, as from several worker processes behind one metrics port, give no reliable share.
+  // A metric that sees only some of the requests gives no reliable traffic share. That happens when several worker
+  // processes share one metrics port.
   if (isPreset && state.isPartial === true) return null;
   const expectedShare = rollout.traffic.wanted.canary / ALL_TRAFFIC;
-  // With `sticky`, the router splits clients and not requests. If every client is busy, the sample has few clients.
+  // With `sticky`, the router splits clients and not requests, so the standard error of the traffic share depends on
+  // the number of clients. That number is estimated from the request rate, assuming that every client is busy.
   const isSticky = target.sticky !== undefined;
   const draws = isSticky
     ? Math.min(observed.requests, computeRequestsPerSecond(state) / STICKY_CLIENT.rps)
@@ -112,7 +116,8 @@ export const checkObservedShare = (rollout: Rollout): Reason | null => {
       `The canary weight is ${formatWeight(rollout.traffic.wanted.canary)}, but the canary received ${formatWeight(observed.share)} of ${formatCount(observed.requests)} requests`,
     );
   }
-  // A preset detects a canary without requests with its own signal, whose message also lists the other causes.
+  // A canary without requests is not reported here if the metric comes from a preset. Presets have their own check for
+  // that, and its message also lists the other possible causes.
   if (!isPreset && observed.canary === 0 && !isSticky && expectedShare * observed.requests >= MIN_MEANINGFUL_REQUESTS) {
     return buildUnconfirmedReason(
       `The canary weight is ${formatWeight(rollout.traffic.wanted.canary)}, but the canary received none of ${formatCount(observed.requests)} requests`,

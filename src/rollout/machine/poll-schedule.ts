@@ -32,9 +32,9 @@ const getPollIntervalMs = (rollout: Rollout, now: Ms): Ms => {
 };
 
 /**
- * Returns the poll interval while a route change settles, which takes minutes on some routers. No poll can shorten this
- * wait. One poll comes early, because a controller that reverts the change usually does so soon. Another falls in the
- * last second, so that the next stage starts from fresh data.
+ * Returns the poll interval while the rollout waits for proxies to apply a route change, which takes minutes on some
+ * routers. No poll can shorten this wait. One poll comes early, because a controller that reverts the change usually
+ * does so soon. Another falls in the last second, so that the next stage starts from fresh data.
  */
 const getSettlingPollIntervalMs = ({ stage, lookedAt, plan: { timings } }: Rollout): Ms => {
   const from = getStageChangeTime(stage);
@@ -43,7 +43,8 @@ const getSettlingPollIntervalMs = ({ stage, lookedAt, plan: { timings } }: Rollo
 };
 
 /**
- * True if the router reports a problem with a backend, and the last light poll cannot show which Service is affected.
+ * True if the router reports a problem with a backend during a step, and the last poll cannot show which Service is
+ * affected because it did not read EndpointSlices.
  */
 const needsFullPollForBackend = ({ stage, observation }: Rollout): boolean =>
   hasStageFlag(stage, 'holdsStep') &&

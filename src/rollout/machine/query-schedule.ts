@@ -48,7 +48,8 @@ const listScrapeTimeQueryDueTimes = (rollout: Rollout): readonly MetricDueTime[]
 };
 
 const listMetricDueTimes = (rollout: Rollout): readonly MetricDueTime[] => {
-  // Queries need a poll that lists the pods. Right after a takeover, there has been none.
+  // No metric is queried until a poll of the cluster has listed the pods, which the queries need. Right after a
+  // takeover, there has been no such poll.
   if (rollout.observation === null) return [];
   const hasHadRequests = rollout.traffic.firstAt !== null || rollout.traffic.wanted.mirror > 0;
   if (!hasHadRequests && !isBaselineStep(rollout)) return [];

@@ -25,8 +25,8 @@ const wasUpdatedStableRejected = ({ haltedBy }: Rollout): boolean =>
   haltedBy !== undefined && (haltedBy.metric !== null || haltedBy.code === 'image-moved');
 
 /**
- * Decides how a halted promotion continues. `abort` undoes it. A newer release finishes it if stable is ready or was
- * only interrupted, and undoes it otherwise.
+ * Decides how a halted promotion continues. `abort` undoes the promotion. A newer release finishes it if the updated
+ * stable is ready, or if only a cancellation interrupted its update. Otherwise the newer release undoes it.
  */
 const decideAfterHalt = (rollout: Rollout, observation: Observation, now: Ms): Rollout => {
   const { reason, haltedBy } = rollout;
@@ -39,8 +39,8 @@ const decideAfterHalt = (rollout: Rollout, observation: Observation, now: Ms): R
 
 /**
  * Decides how a rollout continues after `until: promotion`. The user's deploy step or GitOps controller updates stable,
- * and the action never writes it. The commit may already be in Git, so a newer release waits for the sync. Only a
- * revert, `abort`, an expired `hold` or a halt ends that wait.
+ * and the action never does. The new version may already be committed to Git, so even a newer release waits for it to
+ * be synced. Only a revert, `abort`, an expired `hold` or a halt ends that wait.
  */
 const decideAfterDeployStep = (rollout: Rollout, observation: Observation, now: Ms): Rollout => {
   const { reason, haltedBy } = rollout;
@@ -52,8 +52,8 @@ const decideAfterDeployStep = (rollout: Rollout, observation: Observation, now: 
   const waitsForSync = reason?.code === 'superseded' && haltedBy === undefined;
   const stopReason = (waitsForSync ? null : reason) ?? checkHoldExpired(rollout, now);
   if (stopReason === null) return waitForDeployStep(rollout, now);
-  // A version that was never analysed gets traffic only after the rollout has halted and a user has repeated the
-  // request.
+  // If stable runs neither the old version nor the analysed one, it gets the traffic back only after the rollout has
+  // halted and a user has asked again to undo the promotion.
   if (runsOtherVersion && (isStableOnOldVersion(rollout.plan, stable) || haltedBy !== undefined))
     return undoPromotion(rollout, stopReason, now);
   if (stopReason.code === 'hold-expired' && stable?.isReleased === true && !rollout.checks)

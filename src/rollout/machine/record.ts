@@ -147,7 +147,8 @@ const markCommandAcknowledged = (rollout: Rollout, raw: string): Rollout => ({
 type WriteEffect = Extract<Effect, { kind: 'write' }>;
 
 const recordWriteOutcome = (rollout: Rollout, effect: WriteEffect, outcome: WriteOutcome, now: Ms): Rollout => {
-  // A forward write was in flight when the rollback started. Whatever its result, the rollback must be sent again.
+  // This write was still in flight when its stage ended. If a rollback has started since, the rollback patch is sent
+  // again whatever the write's result, because the write may have overwritten it.
   if (effect.superseded) return repeatRollbackWrite(rollout, now);
   if (outcome.kind === 'done' && outcome.advanced !== undefined)
     return recordApplicationProgress(rollout, outcome.advanced, outcome.notes, now);
@@ -162,7 +163,8 @@ const recordWriteOutcome = (rollout: Rollout, effect: WriteEffect, outcome: Writ
     return { ...updatedRollout, traffic: { ...updatedRollout.traffic, wayBackDoneAt: now } };
   }
   const refusals = effect.intent.kind === 'way-back' && outcome.kind === 'refused' ? 1 : 0;
-  // If stable cannot be updated, no part of the commit was sent, so the rollout can still roll back.
+  // If the last check before the point of no return finds that stable cannot be updated, nothing has been written yet,
+  // and the rollout can still roll back.
   const wasCommitAborted = effect.intent.kind === 'commit' && outcome.code === 'stable-changed';
   return {
     ...rollout,
@@ -189,8 +191,8 @@ const getWriteRetryDelayMs = ({ attempts }: Stage): Ms =>
   WRITE_RETRY_DELAYS_MS[Math.min(attempts, WRITE_RETRY_DELAYS_MS.length - 1)] ?? 0;
 
 /**
- * Schedules the rollback patch again. A rollback in flight may have been applied before the forward write that it must
- * undo.
+ * Schedules the rollback patch again. A rollback patch that is already in flight is not enough, because it may have
+ * been applied before the write that it must undo.
  */
 const repeatRollbackWrite = (rollout: Rollout, now: Ms): Rollout => {
   if (!hasStageFlag(rollout.stage, 'rollsBackTraffic')) return rollout;
@@ -210,8 +212,9 @@ const clearPollError = (rollout: Rollout): Rollout => {
 
 /**
  * Repeats the stage's write if a later poll shows that it is not in effect. A late write or another client may have
- * undone the traffic shift or the route's restore, or the canary may need more pods because stable was scaled up. The
- * last resort is exempt, because it leaves the weights unchanged.
+ * undone the traffic shift or the restored route. The canary may also need more pods because stable was scaled up. A
+ * last-resort rollback, which points the canary Service at stable, is not repeated, because it never changes the
+ * weights.
  */
 const repeatWriteIfUndone = (rollout: Rollout, now: Ms): Rollout => {
   const { stage } = rollout;

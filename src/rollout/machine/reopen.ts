@@ -34,7 +34,8 @@ export const reopenSavedRollout = (saved: Rollout, stopReason: Reason | null, no
     unwatched: [...saved.unwatched, ...findUnanalysedPeriod(saved, now)],
     stage: createStageState(saved.stage.name, now),
     metrics: saved.metrics.map((metric) => ({ ...withoutRecentReadings(metric), cursors: {}, nextAt: now })),
-    // The state is saved before a weight is written, so it may not record yet that the canary has had traffic.
+    // The state is saved before a weight is written, so it may not record yet that the canary has had traffic. If the
+    // saved desired split gives the canary users, it is assumed to have had them.
     traffic: {
       ...saved.traffic,
       firstAt: saved.traffic.firstAt ?? (hasCanaryUsers(saved, saved.traffic.wanted) ? now : null),
@@ -80,8 +81,8 @@ const findUnanalysedPeriod = ({ savedAt, finishedAt, steps, held }: Rollout, now
 const MAX_IGNORED_GAP_MS: Ms = 20_000;
 
 /**
- * Resumes a rollout from an earlier stage, because pods and weights may have changed in the meantime. Capacity is
- * verified first, then the weight, and then the step's clock continues.
+ * Resumes a rollout from an earlier stage, because pods and weights may have changed while no job was running. The
+ * canary's pods are verified first, then its weight, and then the step's clock continues.
  */
 const resumeBeforeCommit = (rollout: Rollout, now: Ms): Rollout => {
   const resumeStage = rollout.phase === 'preparing' ? undefined : getStageFlags(rollout.stage).resumesAt;
@@ -112,8 +113,8 @@ const resumePromotionOrRollback = (rollout: Rollout, stopReason: Reason | null, 
   // Stable's readiness is checked again before it gets more traffic.
   if (rollout.committedAt !== null && hasStageFlag(rollout.stage, 'isTrafficReturn'))
     return enterStageByName(rollout, 'stable-ready', now);
-  // No metric failed, so the return of traffic was stopped only by a cancellation or a rejected write, and can be tried
-  // again.
+  // If no metric failed, the return of traffic to the updated stable was stopped only by a cancellation or a rejected
+  // write, and can be tried again.
   if (hasStageFlag(rollout.stage, 'isFallbackToCanary') && rollout.reason !== null && rollout.reason.metric === null)
     return enterStageByName({ ...rollout, reason: null }, 'stable-ready', now);
   // A run that died during the `commit` stage may already have passed the point of no return.

@@ -13,12 +13,13 @@ import { hasStageFlag } from '../../model/stage-flags.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../util/units.ts';
 import { getCurrentPlannedStep, getCurrentStepReplicas } from './phases/progressing.ts';
 
-// A query reflects a new weight only once every pod has been scraped under it. By the clock alone, that is certain only
-// after more than one scrape interval. The timestamps of the provider's samples show it as soon as it happens.
+// A metric query reflects a new weight only once every pod has been scraped since the weight was set. Going by elapsed
+// time alone, that is certain only after more than one scrape interval. This module reads the timestamps of the
+// provider's samples instead, which show it as soon as it happens.
 
 /** The usual time from a scrape until the metrics provider returns its data. */
 const INGESTION_DELAY_MS: Ms = 300;
-/** The time between two queries for a scrape that is due. */
+/** The time between two queries that check whether an expected scrape has reached the metrics provider. */
 const SCRAPE_RETRY_MS: Ms = 1_000;
 /** The time between two queries for pods that the provider has not discovered yet. */
 const DISCOVERY_RETRY_MS: Ms = 3_000;
@@ -40,8 +41,9 @@ const listPodScrapeTimes = ({ cursors }: MetricState, version: VersionRole): rea
     .map(([, scrapeTimes]) => scrapeTimes);
 
 /**
- * Returns the two newest scrape times of each pod. If a pod has several series, the one that lags most counts, because
- * a query may read any of them. A series that has ended or has only just begun does not count as lagging.
+ * Returns the two newest scrape times of each pod. If a pod has several series, the times of the one that lags most are
+ * used, because the metric's query may read any of them. A series that has ended or has only just begun does not count
+ * as lagging.
  */
 const readScrapeTimesByPod = (sample: Sample | undefined, scrapeIntervalMs: Ms): ReadonlyMap<string, ScrapeTimes> => {
   const series = sample?.kind === 'counters' ? sample.requests : [];
@@ -96,14 +98,15 @@ interface StepScrapeRequirement {
 }
 
 /**
- * Returns how long after a weight change a scrape must be to count. A single sample needs time to reflect the weight.
- * Of two samples, the first only has to be later than the change.
+ * Returns how long after a weight change a scrape must happen to count for the new weight. If the query reads a single
+ * sample, that sample needs time to reflect the weight. If it reads two, the first only has to be later than the
+ * change.
  */
 const getScrapeMarginMs = ({ points }: ScrapeRequirement): Ms => (points === 1 ? 1_000 : 200);
 
 /**
- * Returns the scrapes that a `query` metric needs at the weight set at `verifiedAt`. Returns null if scrape times
- * cannot decide that, or if the interval is long enough anyway.
+ * Returns the scrapes that a `query` metric needs before it reflects the weight set at `verifiedAt`. Returns null if
+ * the query has a fixed range, for which scrape times do not help, or if the step's interval is long enough anyway.
  */
 const findStepScrapeRequirement = (
   rollout: Rollout,

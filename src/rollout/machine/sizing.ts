@@ -17,8 +17,8 @@ const findCanaryAutoscalerSpec = ({ companions }: Target): UnknownRecord | null 
 };
 
 /**
- * False if the autoscaler uses `Object` or `External` metrics. These show the total load to both versions, so their pod
- * counts must not be added up.
+ * False if the HorizontalPodAutoscaler uses `Object` or `External` metrics. With these, stable's and the canary's
+ * autoscalers each scale for the total load, so the two pod counts must not be added up.
  */
 const usesOnlyPerPodMetrics = (spec: UnknownRecord): boolean =>
   asArray(spec['metrics']).every((metric) => !['Object', 'External'].includes(String(asRecord(metric)['type'])));
@@ -26,13 +26,13 @@ const usesOnlyPerPodMetrics = (spec: UnknownRecord): boolean =>
 const findPinnedMinReplicas = ({ autoscaler }: Target): PinnedAutoscaler['fields'][number] | undefined =>
   autoscaler?.fields.find(({ path }) => path === MIN_REPLICAS_PATH);
 
-/** Returns the most pods that the whole load has needed during this rollout. */
+/** Returns the most pods that serving all traffic has needed during this rollout. */
 export const getReplicasForFullLoad = ({ target, stableReplicas }: Plan): number =>
   Math.max(stableReplicas, asCount(findPinnedMinReplicas(target)?.held) ?? 0);
 
 /**
- * Estimates from the last poll how many pods the whole load needs. Stable's pod count reflects the load only once its
- * autoscaler has added pods.
+ * Estimates from the last poll how many pods are needed to serve all traffic. Stable's pod count is used only once its
+ * autoscaler has added pods, because until then it reflects the pinned minimum and not the load.
  */
 const estimateReplicasForCurrentLoad = ({ plan, observation, traffic }: Rollout, spec: UnknownRecord): number => {
   const stable = observation?.stable?.replicas ?? 0;
@@ -84,8 +84,8 @@ export const getAutoscalerResizeDueTime = (rollout: Rollout): Ms =>
 const RESIZE_RETRY_MS: Ms = 5_000;
 
 /**
- * Records the result of raising `minReplicas`. A permanent failure is only a warning, because the release is no less
- * safe than before.
+ * Records the result of raising `minReplicas` of stable's autoscaler. A permanent failure is only a warning, because
+ * the release is no less safe than before the attempt.
  */
 export const recordAutoscalerResize = (rollout: Rollout, replicas: number, outcome: WriteOutcome, now: Ms): Rollout => {
   if (replicas < getReplicasForFullLoad(rollout.plan)) return rollout;

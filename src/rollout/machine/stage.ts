@@ -53,15 +53,15 @@ export const createStageState = (name: StageName, now: Ms, verifiedAt: Ms | null
 export const getStageChangeTime = ({ write, since }: Stage): Ms => (write.kind === 'done' ? write.at : since);
 
 /**
- * Marks an open write as superseded, because a write that was sent cannot be cancelled. Its response is then not
- * mistaken for that of the next stage's write, which waits for it.
+ * Marks a write that is in flight as superseded when its stage ends, because a write that was sent cannot be cancelled.
+ * The next stage's write waits for it, and the two responses are not confused.
  */
 export const markWriteSuperseded = (effect: Effect): Effect =>
   effect.kind === 'write' && !effect.superseded ? { ...effect, superseded: true } : effect;
 
 /**
- * Starts a stage and makes its traffic split the desired one. The revision increases, so that the state is saved before
- * the stage writes.
+ * Starts a stage and makes its traffic split the desired one. The state's `revision` increases, which causes the state
+ * to be saved before the stage writes to the cluster.
  */
 export const enterStage = (rollout: Rollout, definition: StageDefinition, now: Ms): Rollout => {
   const desiredTraffic = definition.desiredTraffic(rollout) ?? rollout.traffic.wanted;
@@ -89,8 +89,8 @@ export const enterStage = (rollout: Rollout, definition: StageDefinition, now: M
 
 const resetMetricsForNewWeight = (rollout: Rollout, now: Ms): Rollout['metrics'] => {
   const { plan, metrics, traffic } = rollout;
-  // Responses to mirrored requests are neither evidence nor harm to users. Such requests may fail just because they are
-  // duplicates.
+  // All metrics start afresh after a mirroring step. Failures of mirrored requests harm no user, and are no evidence
+  // against the canary, because a request may fail just for being a duplicate.
   if (traffic.wanted.mirror > 0)
     return plan.metrics.map((spec) => ({
       ...createMetricState(spec.name, listAnalysedBounds(spec, plan.judgement)),
@@ -98,7 +98,8 @@ const resetMetricsForNewWeight = (rollout: Rollout, now: Ms): Rollout['metrics']
     }));
   const resetMetrics = metrics.map((metric) => resetMetricForNewStep(metric, now));
   if (!isCountingCohortTraffic(rollout)) return resetMetrics;
-  // The cohort's failed requests count as harm to users, but not as evidence.
+  // The cohort's failed requests stay in the count of harm to users. They are dropped from the evidence on which the
+  // canary is compared with stable.
   return resetMetrics.map((metric) => ({
     ...metric,
     ...NO_COMPARISON_STATE,

@@ -40,8 +40,9 @@ const listDecidingMetrics = (rollout: Rollout): readonly (readonly [MetricSpec, 
 };
 
 /**
- * Describes a metric that has counted no stable requests although some were expected, or returns null. A provider takes
- * a few scrapes to discover new pods, and a count of zero does not show that they are healthy.
+ * Describes a metric that has counted no stable requests although some were expected, or returns null. The metrics
+ * provider takes a few scrapes to discover stable's new pods, and zero failures in zero requests does not show that
+ * they are healthy.
  */
 export const describeMissingStableRequests = (rollout: Rollout): string | null => {
   const expectedShare = 1 - rollout.traffic.wanted.canary / ALL_TRAFFIC;
@@ -92,8 +93,8 @@ const wasSampledAtCurrentWeight = ({ stage }: Rollout, { sampledAt }: MetricStat
   sampledAt !== null && stage.verifiedAt !== null && sampledAt > stage.verifiedAt;
 
 /**
- * True if a metric was last sampled before the step's interval ran out. The end of an interval must be analysed with
- * its own step, and not with the next one.
+ * True if a step's interval is over, but a metric was last sampled before it ended. The step waits for one more sample,
+ * so that its last requests are analysed before the weight rises.
  */
 export const lacksEndOfStepSample = (rollout: Rollout, { sampledAt, noDataSince }: MetricState): boolean =>
   hasStageFlag(rollout.stage, 'holdsStep') &&
@@ -107,7 +108,7 @@ export const isAwaitingEndOfStepData = (rollout: Rollout): boolean =>
       (spec.kind !== 'measured' && lacksEndOfStepSample(rollout, state)) || isAwaitingDelayedData(rollout, spec, state),
   );
 
-/** Describes the data for this stage that a provider with time buckets still lacks, or returns null. */
+/** Describes the data for this stage that a delayed metrics provider has not reported yet, or returns null. */
 export const describeProviderDataWait = (rollout: Rollout): string | null => {
   for (const [spec, state] of listDecidingMetrics(rollout)) {
     const missingData = describeMissingProviderData(rollout, spec, state);
@@ -119,7 +120,10 @@ export const describeProviderDataWait = (rollout: Rollout): string | null => {
 /** A metric without data is queried again within this time. */
 const MAX_REQUERY_DELAY_MS: Ms = 5_000;
 
-/** True if every deciding metric has been queried since this stage began, whether or not it returned data. */
+/**
+ * True if every metric that can fail the rollout has been queried since this stage began, whether or not it returned
+ * data.
+ */
 export const wereAllMetricsQueriedInStage = (rollout: Rollout, now: Ms): boolean =>
   listDecidingMetrics(rollout).every(
     ([, { sampledAt, noDataSince }]) =>
@@ -128,8 +132,9 @@ export const wereAllMetricsQueriedInStage = (rollout: Rollout, now: Ms): boolean
   );
 
 /**
- * True if the canary has been analysed under traffic, on enough requests or, at low traffic, for a whole interval. An
- * early `promote` skips steps but not this analysis, because at 100% there is no stable traffic to compare with.
+ * True if the canary has been analysed under traffic: on enough requests or, if traffic is low, for a whole interval.
+ * An early `promote` skips the remaining steps but waits for this analysis, because at 100% there is no stable traffic
+ * left to compare with.
  */
 export const wasCanaryAnalysed = (rollout: Rollout): boolean => {
   const { step, stage, plan } = rollout;
@@ -161,14 +166,14 @@ export const listSuspectMetricWaits = (rollout: Rollout): readonly MetricWait[] 
     ({ kind, metric }) => kind === 'evidence' && isMetricSuspect(rollout, metric),
   );
 
-/** True if a deciding metric looks worse on the canary, and so keeps the weight from rising. */
+/** True if a metric that can fail the rollout looks worse on the canary, and so keeps the weight from rising. */
 export const hasSuspectMetric = (rollout: Rollout): boolean =>
   listDecidingMetrics(rollout).some(([, { verdict, noDataSince }]) => verdict.kind === 'held' && noDataSince === null);
 
 /**
- * True if the step's clock is stopped, because the rollout is paused or a metric has no data. A suspicious metric or
- * too few requests matter only once the interval is over. Most suspicions fade before then, so they do not delay a good
- * release (test/bench/judgement).
+ * True if the step's clock is stopped, because the rollout is paused or a metric has no data. A metric that looks worse
+ * on the canary, or too few requests, holds the step only once its interval is over. Most such suspicions fade before
+ * then, so they do not delay a good release (test/bench/judgement).
  */
 export const isStepClockStopped = (rollout: Rollout): boolean =>
   rollout.paused !== null || listReasonsStepMustWait(rollout).some(({ kind }) => kind === 'no-data');
@@ -199,8 +204,8 @@ const isStepIntervalOver = (rollout: Rollout): boolean => {
 };
 
 /**
- * Returns the earliest time at which the step could have been analysed: its interval is over, and the first query that
- * it waits for was due.
+ * Returns the earliest time at which the step could have been analysed. By then its interval was over, and the first
+ * metric query that the step waits for was due.
  */
 export const getEarliestAnalysisTime = (rollout: Rollout): Ms => {
   const { stage, plan } = rollout;

@@ -9,7 +9,8 @@ import { computeObservedShare } from './observed-share.ts';
 export const updateStepRecord = (rollout: Rollout, now: Ms, verdict: StepRecord['verdict'] = 'running'): Rollout => {
   const record = rollout.steps.at(-1);
   if (record === undefined || record.endedAt !== null || getVersionUnderTest(rollout) === 'stable') return rollout;
-  // Mirrored requests are not a share of the users' traffic.
+  // The canary's traffic share is not recorded while requests are mirrored, because those copies are not a share of the
+  // users' traffic.
   const share = rollout.traffic.wanted.mirror > 0 ? null : computeObservedShare(rollout);
   const updatedRecord: StepRecord = {
     ...record,

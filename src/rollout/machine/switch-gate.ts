@@ -6,7 +6,10 @@ import type { MetricState, Rollout, Wait } from '../../model/rollout.ts';
 import { formatCount, formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
 
-/** Returns the deciding metrics that compare the canary with stable's baseline, and that do not ignore missing data. */
+/**
+ * Returns the metrics that can fail the rollout, compare the canary with stable's baseline, and do not ignore missing
+ * data.
+ */
 const listMetricsNeedingBaseline = (rollout: Rollout): readonly MetricState[] => {
   if (rollout.plan.judgement.mode === 'dry-run') return [];
   return rollout.plan.metrics
@@ -34,8 +37,8 @@ export const listBaselineWaits = (rollout: Rollout): readonly EvidenceWait[] => 
 const MIN_IDLE_PERIOD_MS: Ms = 60_000;
 const MIN_EXPECTED_REQUESTS = 100;
 /**
- * The canary still counts as idle with up to this fraction of the expected requests, because its counters may include
- * probes.
+ * After a selector switch, the canary still counts as serving no users with up to this fraction of the expected
+ * requests, because its counters may include health probes.
  */
 const MAX_STRAY_REQUEST_RATIO = 0.03;
 
@@ -48,7 +51,7 @@ export const checkCanaryIdleAfterSwitch = (rollout: Rollout): Reason | null => {
   const [baselineStep] = steps;
   if (baselineStep?.weight !== 0 || baselineStep.endedAt === null || stage.verifiedAt === null) return null;
   for (const { name, streams, step, sampledAt } of listMetricsNeedingBaseline(rollout)) {
-    // Providers with time buckets are skipped, because they report minutes late.
+    // Metrics from a provider with time buckets are skipped. It reports minutes late, so a busy canary would look idle.
     if (plan.metrics.some((spec) => spec.name === name && spec.store !== undefined)) continue;
     const elapsedMs = (sampledAt ?? 0) - stage.verifiedAt;
     const expectedRequests =

@@ -12,8 +12,10 @@ const listImagePlatforms = ({ platforms = [] }: ImageDigests, id: string): reado
 type IncomparableReason = 'platform' | 'kind';
 
 /**
- * Returns why an image id cannot be compared with the canary's, or null if it can, and so is a different image. A
- * container runtime may report a platform's own digest instead of the multi-platform one, so only ids from the same
+ * Returns why one of stable's image ids cannot be compared with the canary's. Returns null if it can be compared, in
+ * which case it is a different image.
+ *
+ * A container runtime may report a platform's own digest instead of the multi-platform one, so only ids from the same
  * platform are comparable. An unknown platform matches any.
  */
 const findWhyDigestIsIncomparable = (
@@ -39,7 +41,10 @@ interface UnanalysedImage {
   readonly incomparableReason: IncomparableReason | null;
 }
 
-/** Extends the pinned digests with the aliases and platforms that the nodes currently report for them. */
+/**
+ * Extends the digests of the analysed images with the other ids and the platforms that the nodes currently report for
+ * those images.
+ */
 const withDigestAliases = (pinned: ImageDigests, { stable, canary }: Observation): ImageDigests => {
   const isPinned = (id: string): boolean => pinned.imageIds.some((imageId) => isSameImageId(imageId, id));
   const aliases = [...(stable?.aliases ?? []), ...(canary?.aliases ?? [])].filter((ids) => ids.some(isPinned)).flat();
@@ -75,7 +80,10 @@ const findFirstDriftedImage = (images: readonly UnanalysedImage[]): string | nul
 export const findDriftedStableImage = (observation: Observation, pinned?: ImageDigests): string | null =>
   findFirstDriftedImage(listUnanalysedImages(observation.stable, observation, pinned));
 
-/** Returns the id of an image that a later canary pod runs and that differs from the pinned digests, or null. */
+/**
+ * Returns the id of an image that a newer canary pod runs and that differs from the digests with which the analysis
+ * began. Returns null if there is none.
+ */
 export const findDriftedCanaryImage = (
   { analysed }: Pick<Rollout, 'analysed'>,
   observation: Observation,
@@ -90,8 +98,8 @@ const pickImageDigests = ({ imageIds, platforms }: ImageDigests): ImageDigests =
 });
 
 /**
- * Returns the pinned digests of a saved rollout. A state saved by the action at commit 8f64e29 has none, so the
- * canary's digests from its last poll are used.
+ * Returns the digests of the analysed images from a saved rollout. A state saved by the action at commit 8f64e29 has
+ * none, so the canary's digests from its last poll are used.
  */
 export const restoreAnalysedDigests = ({ analysed, observation, phase }: Rollout): Pick<Rollout, 'analysed'> => {
   if (analysed !== undefined) return { analysed };
@@ -101,13 +109,14 @@ export const restoreAnalysedDigests = ({ analysed, observation, phase }: Rollout
 };
 
 /**
- * Pins the digests of the first ready canary pods. Later digests are added if they are the same build or cannot be
- * compared, so that the nodes need not be read again.
+ * Records the image digests of the first ready canary pods as the analysed ones. Digests of later pods are added if
+ * they are the same build or cannot be compared, so that later polls need not read the nodes again to check them.
  */
 export const recordAnalysedDigests = (rollout: Rollout, observation: Observation): Rollout => {
   const { analysed, phase, stage, committedAt } = rollout;
   const { canary, health, progress } = observation;
-  // The user's own canary Deployment has pods of its old version until this stage is done.
+  // No digests are recorded until the `canary` stage is done, because until then the user's own canary Deployment has
+  // pods of its old version.
   const hasNewVersionPods = phase !== 'preparing' || (stage.name === 'canary' && progress?.kind === 'done');
   const isReady = health?.canary.some((pod) => pod.isReady) === true;
   if (canary === null || canary.imageIds.length === 0 || !hasNewVersionPods || !isReady || committedAt !== null)

@@ -10,8 +10,9 @@ import { enterPhase, enterStageByName, isTerminalPhase } from './stage.ts';
 import { updateStepRecord } from './steps.ts';
 
 /**
- * True for an effect whose result must be awaited. Reads and timers can be dropped. A save must finish before the next
- * one starts, or the older state may win. Only a workflow request's response shows which run to cancel.
+ * True for an effect that must run to its end when its stage is abandoned, unlike a read or a timer. A save must finish
+ * before the next one starts, or the older state may overwrite the newer. A request for a workflow check must finish
+ * because only its response shows which run to cancel.
  */
 const mustAwaitEffect = ({ kind }: Effect): boolean =>
   ['write', 'resize', 'save', 'acknowledge', 'workflow'].includes(kind);
@@ -49,8 +50,10 @@ export const startRollback = (rollout: Rollout, reason: Reason, now: Ms): Rollou
 
 /**
  * True if stable was deleted, scaled to zero or lost its Service, so that a rollback would take users off the last
- * working pods. It is false behind a router that needs a ready stable. There the canary serves no users either, and
- * must not keep its weight for when stable returns.
+ * working pods.
+ *
+ * Always false if the router needs a ready stable pod to reach either version. The canary then serves no users either,
+ * and is rolled back so that it does not get traffic again when stable recovers.
  */
 export const isStableUnableToTakeTraffic = (
   { plan, traffic }: Rollout,
@@ -101,8 +104,8 @@ export const haltRollout = (rollout: Rollout, reason: Reason, now: Ms): Rollout 
 };
 
 /**
- * True if an in-place update left stable faulty, so that it must lose its traffic. A stable that merely cannot finish
- * the update keeps its users, as in any rolling update.
+ * True if an in-place update left stable faulty, so that traffic must move away from it. If stable merely cannot finish
+ * the update, it keeps its users, as in any rolling update.
  */
 const hasInPlaceUpdateBrokenStable = (rollout: Rollout): boolean =>
   isStableUpdatedInPlace(rollout.plan) &&

@@ -8,8 +8,8 @@ const getTaskLogGroup = ({ phase }: Rollout): string => {
 };
 
 /**
- * Runs the application's tasks that belong to a write. Returns null if there are none or all are done, in which case
- * the write itself follows.
+ * In a release of a whole application, runs the tasks that must come before one of the rollout's writes. Returns null
+ * if there are none or all are done, in which case the write itself follows.
  */
 export const runApplicationTasks = async (
   { application, clock, log }: ReconcileContext,

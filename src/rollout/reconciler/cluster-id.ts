@@ -4,10 +4,11 @@ import type { Cluster } from '../../ports/cluster.ts';
 import type { Ms } from '../../util/units.ts';
 
 /**
- * The uid of this ConfigMap identifies a cluster. Kubernetes publishes it in every namespace, it outlives Deployments,
- * and the RBAC permission for the state is enough to read it. The API server's address and certificate would not work,
- * because they differ behind a proxy. Source: `RootCACertConfigMapName` in k8s.io/kubernetes
- * pkg/controller/certificates/rootcacertpublisher/publisher.go.
+ * The uid of the `kube-root-ca.crt` ConfigMap identifies a cluster. Kubernetes publishes it in every namespace, it
+ * outlives Deployments, and the RBAC permission to read the state ConfigMap covers it too. The API server's address and
+ * certificate would not work, because they differ behind a proxy.
+ *
+ * Source: `RootCACertConfigMapName` in k8s.io/kubernetes pkg/controller/certificates/rootcacertpublisher/publisher.go.
  */
 const ROOT_CA_CONFIG_MAP = 'kube-root-ca.crt';
 const READ_TIMEOUT_MS: Ms = 5_000;

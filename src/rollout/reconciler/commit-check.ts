@@ -7,8 +7,8 @@ import type { ReconcileContext } from './context.ts';
 import { isRollbackDisabled, listCanaryServiceRefs } from './fencing.ts';
 
 /**
- * True if a rollback is certain to be possible still. After a commit attempt whose response was lost, or a crash during
- * the commit, it may already be disabled.
+ * True if a rollback is certainly still possible. The write that passes the point of no return disables rollback, and
+ * it may already have landed if its response was lost or the run crashed.
  */
 const canRollBack = (
   { guard, workload }: ReconcileContext,

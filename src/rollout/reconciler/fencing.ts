@@ -28,9 +28,9 @@ import { toCanonicalJson } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
 
 /**
- * Builds the patch that writes fencing tokens on an existing object, or returns null if it has them. The patch tests
- * the tokens as they were read, so that a delayed claim cannot overwrite those of a run that has taken over since. If a
- * token is missing, it tests the `resourceVersion` instead.
+ * Builds the patch that claims an existing object by writing this run's fencing tokens on it, or returns null if it has
+ * them. The patch tests the tokens as they were read, so that a delayed patch cannot overwrite those of a run that has
+ * taken over since. If a token is missing, it tests the `resourceVersion` instead.
  */
 export const buildClaimRequest = (
   cache: ObjectCache,
@@ -108,16 +108,16 @@ export const listCanaryServiceRefs = ({ namespace, canaryService }: Target): rea
   canaryService === null ? [] : [createObjectRef(SERVICE, namespace, canaryService)];
 
 /**
- * Builds the patch that points the canary Service at stable's pods, for when the weights cannot be changed. As a
- * rollback, it tests the Service's rollback token. Returns null if the selector is already stable's, or if either
- * Service is missing.
+ * Builds the last-resort rollback for when the weights cannot be changed: a patch that points the canary Service at
+ * stable's pods. Like every rollback patch, it tests the fencing token that allows a rollback. Returns null if the
+ * selector is already stable's, or if either Service is missing.
  */
 export const buildLastResortRequest = (
   cache: ObjectCache,
   target: Target,
   guard: FencingGuard,
 ): WriteRequest | null => {
-  // With `route: selector`, no user traffic goes through the canary Service.
+  // With `route: selector`, no user traffic goes through the canary Service, so pointing it at stable would not help.
   if (target.canaryService === null || target.service === null || target.selectors !== undefined) return null;
   const ref = createObjectRef(SERVICE, target.namespace, target.canaryService);
   const canary = getCachedObject(cache, ref);

@@ -1,6 +1,6 @@
-// Handles the first release, when the Deployment does not exist yet. It is created, awaited, and deleted again if it
-// does not become ready. No state is saved. A label on the Deployment lets the next run finish the work of a lost
-// runner.
+// Handles the first release, when the Deployment does not exist yet. The action creates the Deployment, waits for it,
+// and deletes it again if it does not become ready. No state is saved. A label on the Deployment lets the next run
+// finish the work of a lost runner.
 import type { Finding } from '../../findings/finding.ts';
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import {
@@ -116,9 +116,9 @@ export const runFirstRelease = (
   });
 
 /**
- * Recovers a first release that a lost runner left unfinished. The same version is awaited as if this run had created
- * it. A different version is deleted, unless it is ready, in which case it becomes a normal stable. Returns null if
- * this run should start as usual.
+ * Recovers a first release that a lost runner left unfinished. If its Deployment has this run's version, this run waits
+ * for it as if it had created it. A Deployment with another version is deleted, unless it is ready, in which case it
+ * becomes a normal stable. Returns null if this run should start as usual.
  */
 export const recoverFirstRelease = async (
   input: FirstReleaseInput,

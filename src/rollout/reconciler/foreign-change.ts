@@ -8,8 +8,9 @@ import { findWhoChangedRoute } from './changed-by.ts';
 import type { ReconcileContext } from './context.ts';
 
 /**
- * The traffic splits that this run may have left in the route: the last one it set, and any sent since without a
- * response. It is null before the first one, when the route may be as an earlier run or its watchdog left it.
+ * The traffic splits that this run may have left in the route: the last one that it set, and any sent since without a
+ * response. Null until this run has set a split, because the route may then still be as an earlier run or its watchdog
+ * left it.
  */
 export type WrittenSplits = readonly Traffic[] | null;
 
@@ -21,8 +22,9 @@ export const recordWrittenTrafficSplit = (writtenSplits: WrittenSplits, intent: 
   intent.kind === 'traffic' ? [intent.want] : writtenSplits;
 
 /**
- * True for a forward weight change before the point of no return. `route: replicas` is exempt, because its split
- * depends on stable's pod count, which other clients may change.
+ * True if a write must first check that no other client has changed the route. That applies to weight changes before
+ * the point of no return, except in a rollback. `route: replicas` is exempt, because its split depends on stable's pod
+ * count, which other clients may change.
  */
 const shouldDetectForeignChange = ({ phase, committedAt, plan }: Rollout, intent: WriteIntent): boolean =>
   intent.kind === 'traffic' && phase !== 'rolling-back' && committedAt === null && plan.abilities.unit === 'requests';
@@ -31,8 +33,9 @@ const listRequestObjectKeys = (planned: Result<readonly WriteRequest[], string>)
   planned.ok ? planned.value.map(({ ref }) => toCacheKey(ref)) : null;
 
 /**
- * True if another run's fencing token is on the object. A run that lost its lock ignores its successor's weights, and
- * its own writes fail on that token.
+ * True if another run's fencing token is on the object, which means that this run has lost the lock. The other run's
+ * weights are then not reported as an outside change. This run cannot overwrite them, because its writes fail on that
+ * token.
  */
 const isClaimedByAnotherRun = (cache: ObjectCache, key: string, { holder }: FencingGuard): boolean => {
   const object = cache.objects.get(key) ?? null;
@@ -41,9 +44,11 @@ const isClaimedByAnotherRun = (cache: ObjectCache, key: string, { holder }: Fenc
 };
 
 /**
- * Returns a message if another client changed the rollout's route entries and `planned` would overwrite that change,
- * and otherwise null. Polls are seconds apart and could miss it. Each object is checked separately, because a write to
- * several may have stopped halfway.
+ * Returns a message if another client changed the rollout's entries in a route, and the `planned` requests would
+ * overwrite that change. Returns null otherwise.
+ *
+ * The check runs before the write, because polls are seconds apart and could miss the change. Each object is checked
+ * separately, because an earlier write to several may have stopped halfway.
  */
 export const findForeignRouteChange = (
   { router, guard }: Pick<ReconcileContext, 'router' | 'guard'>,

@@ -68,7 +68,8 @@ export const buildAdoptionRequests = (
   cache: ObjectCache,
 ): readonly WriteRequest[] => {
   if (!ADOPTING_INTENTS.includes(intent.kind)) return [];
-  // At the final `unclaim` stage, only the router's objects can still be deleted, so only they are adopted.
+  // At the final `unclaim` stage, only objects that the router created can still be deleted, so no other object of an
+  // earlier run is claimed.
   const refs = intent.kind === 'unclaim' ? listRouterCreatedRefs(target) : listRolloutCreatedRefs(target);
   return refs
     .filter((ref) => wasCreatedByPreviousHolder(cache, ref, guard))
@@ -77,9 +78,9 @@ export const buildAdoptionRequests = (
 };
 
 /**
- * Claims the objects that an earlier holder created late, so that they are updated and deleted like the rest. The Lease
- * is renewed first, which proves that the other token belongs to a predecessor and not to a successor. Returns true if
- * the objects must be read again.
+ * Claims the objects that an earlier lock holder created after this run took over, so that they are updated and deleted
+ * like the rest. The Lease is renewed first, which proves that their fencing token belongs to an earlier run and not to
+ * a later one. Returns true if the objects must be read again.
  */
 export const adoptLateCreatedObjects = async (
   { cluster, store }: Pick<ReconcileContext, 'cluster' | 'store'>,

@@ -29,8 +29,8 @@ export const renewLeaseUntilAborted = async (
       () => true,
     );
     if (isAborted) return;
-    // A failed renewal is retried soon. The Lease lasts for three renewal intervals, and no forward write is sent once
-    // it may have expired.
+    // A failed renewal is retried soon. The Lease lasts for three renewal intervals, and once it may have expired, no
+    // write that advances the rollout is sent.
     const callSignal = AbortSignal.any([signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]);
     const renewal = await store.renew(callSignal).catch(() => null);
     if (renewal?.kind === 'lost') return onLost(renewal.how);
@@ -49,7 +49,9 @@ export const checkLockAfterSuspension = async ({ store, clock }: LockContext, aw
   return renewal?.kind === 'lost' ? renewal.how : null;
 };
 
-/** True while this run's Lease cannot have expired. No forward write is sent otherwise. */
+/**
+ * True while this run's Lease cannot have expired. Writes that advance the rollout are sent only while this is true.
+ */
 export const isLockStillValid = ({ store, clock }: LockContext): boolean => clock.now() < (store.heldUntil() ?? 0);
 
 /**

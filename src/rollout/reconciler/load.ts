@@ -21,8 +21,8 @@ import { describeCanaryOnlyRequestLoss, type LoadAttempt, MAX_COMPARED_ROUNDS } 
 const POD_LIST_MAX_AGE_MS: Ms = 10_000;
 const POD_LIST_TIMEOUT_MS: Ms = 5_000;
 /**
- * No new round starts while this many requests are in flight, because each one that hangs holds a connection to the API
- * server.
+ * `load` starts no new round of requests while this many are in flight, because each one that hangs holds a connection
+ * to the API server.
  */
 const MAX_REQUESTS_IN_FLIGHT = 150;
 /**
@@ -59,14 +59,17 @@ interface GeneratorState {
    * order.
    */
   readonly turns: Map<string, number>;
-  /** For each `load` entry, the fraction of a request that the canary is still owed. */
+  /**
+   * For each `load` entry, a running total that splits requests between the versions. Each request adds the canary's
+   * share, and goes to the canary whenever the total reaches 1. Only the fraction is kept.
+   */
   readonly owed: number[];
   readonly ended: LoadRound[];
-  /** The attempts of the latest rounds, oldest first. */
+  /** The requests that the latest `load` rounds tried to send, oldest round first. */
   readonly attempts: (readonly LoadAttempt[])[];
   /**
-   * Resolves once all earlier rounds have been reported. Rounds are reported in order, because otherwise those without
-   * a hanging request could pass a step on their own.
+   * Resolves once all earlier `load` rounds have been reported. Rounds are reported in order. Otherwise the rounds that
+   * finish quickly could pass a step while a round with a hanging request is still open.
    */
   reported: Promise<unknown>;
   generated: GeneratedRequest[];
@@ -153,8 +156,8 @@ const sendLoadRequest = async (
 };
 
 /**
- * Collects a round's results. If a version had failures, the results of its pods that have since been evicted or scaled
- * away are dropped, because no Service would have sent them requests.
+ * Collects the results of one round of `load` requests. If a version had failures, the results from its pods that have
+ * since been evicted or scaled away are dropped, because no Service would have sent user requests to those pods.
  */
 const summariseLoadRound = async (
   state: GeneratorState,
@@ -165,7 +168,8 @@ const summariseLoadRound = async (
   const completed = attempts.filter((attempt) => attempt.kind === 'completed');
   const isPossiblePodLoss = ({ pod, request, response }: CompletedRequest): boolean =>
     pod !== null &&
-    // A HEAD response has no body to show that an error came from the API server, so 4xx statuses are checked too.
+    // A 4xx status may also come from the API server's proxy, for a pod that is gone. A HEAD response has no body to
+    // show that, so for HEAD a 4xx also counts as a possibly lost pod.
     (response.kind !== 'response' || response.status >= (state.load.requests[request]?.method === 'HEAD' ? 400 : 500));
   const now = state.context.clock.now();
   const suspectVersions = [...new Set(completed.filter(isPossiblePodLoss).map(({ arm }) => arm))];
@@ -180,15 +184,16 @@ const summariseLoadRound = async (
 };
 
 /**
- * Withholds a round's results while only the canary's requests go missing, so that no step passes on the remaining
- * ones.
+ * Withholds the results of a `load` round while requests fail to reach the canary but not stable. Otherwise a step
+ * could pass on only the requests that got through.
  */
 const withholdRoundIfCanaryOnlyLoss = (
   state: GeneratorState,
   round: LoadRound,
   attempts: readonly RequestAttempt[],
 ): LoadRound => {
-  // Throttled requests are left out. Throttling pauses the generator, so the version that it hits is not random.
+  // Throttled requests do not count as lost. Throttling pauses the load generator, so it does not hit the two versions
+  // at random, and would distort the comparison of their losses.
   const comparedAttempts = attempts.filter(
     (attempt) => attempt.kind === 'completed' || attempt.retryAfterMs === undefined,
   );
@@ -201,8 +206,8 @@ const withholdRoundIfCanaryOnlyLoss = (
 };
 
 /**
- * Returns the send times within one round. Each `load` entry is spread evenly over the round, and the entries are
- * staggered.
+ * Returns the send times within one round of `load` requests. Each entry's requests are spread evenly over the round,
+ * and the entries are staggered.
  */
 const listRequestSlots = ({ requests }: PlannedLoad): readonly { readonly request: number; readonly offset: Ms }[] =>
   requests

@@ -28,8 +28,8 @@ type ObserveEffect = Extract<Effect, { kind: 'observe' }>;
 type Adapters = Pick<ReconcileContext, 'router' | 'workload' | 'guard'>;
 
 /**
- * Lists the objects that a poll reads. A light poll, which runs during a step, reads no lists, but only the routes and
- * the workloads.
+ * Lists the objects that a poll of the cluster reads. The routine (`light`) poll during a step makes no list requests,
+ * and reads only the routes and the workloads.
  */
 export const listPollRefs = (
   { router, workload }: Adapters,
@@ -90,13 +90,13 @@ export const buildObservation = (
 const buildCanaryStatus = (canary: VersionStatus, failure: string | null, poll: ObserveEffect): VersionStatus => ({
   ...withoutStalePodData(canary, poll),
   ...(failure !== null && { failure }),
-  // A light poll does not read EndpointSlices.
+  // The routine poll during a step does not read EndpointSlices, so the canary's endpoint count is unknown.
   endpoints: poll.depth === 'light' ? null : canary.endpoints,
 });
 
 /**
- * Clears the pods' restart fingerprints unless this poll read the pods, because the cache may hold pods from an earlier
- * poll.
+ * Clears the per-pod fingerprints that reveal container restarts, unless this poll read the pods. They could otherwise
+ * come from pods that an earlier poll left in the cache.
  */
 const withoutStalePodData = (version: VersionStatus, { depth }: ObserveEffect): VersionStatus =>
   depth === 'pods' ? version : { ...version, lives: null };

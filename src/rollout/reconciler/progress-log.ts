@@ -7,7 +7,8 @@ import { isAwaitingEndOfStepData } from '../machine/step-gate.ts';
 
 export const HEARTBEAT_INTERVAL_MS: Ms = 60_000;
 /**
- * The heartbeat is delayed by this much if a step is about to end, because the step's last line has the same numbers.
+ * The periodic heartbeat log line is delayed by this much if a step is about to end, because the line that ends the
+ * step shows the same numbers.
  */
 const STEP_END_GRACE_MS: Ms = 5_000;
 

@@ -109,6 +109,6 @@ const watchCommands = async (
   try {
     for await (const command of store.watchCommands(signal)) onCommand(command);
   } catch {
-    // The signal fired, or the stream failed permanently. The next run will find any pending command.
+    // The watch was aborted, or it failed permanently. The next run will find any pending command.
   }
 };

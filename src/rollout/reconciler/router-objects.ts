@@ -26,8 +26,8 @@ type RouterObjectsTarget = Pick<Target, 'made'>;
 export const listRouterCreatedRefs = ({ made = [] }: RouterObjectsTarget): readonly ObjectRef[] => made;
 
 /**
- * Returns the router-created objects that exist and belong to this rollout. No other object with such a name gets
- * fencing tokens.
+ * Returns the objects that the router created for this rollout and that exist. An object that merely has one of their
+ * names is left out, so that it gets no fencing tokens.
  */
 export const listOwnedRouterObjects = (
   cache: ObjectCache,
@@ -40,8 +40,8 @@ export const listOwnedRouterObjects = (
   });
 
 /**
- * Returns an object that has a name which the router needs, but that this run does not hold. Returns null if there is
- * none.
+ * Returns an existing object that has the name of one that the router must create, but lacks this run's fencing token.
+ * Returns null if there is none.
  */
 export const findForeignRouterObject = (
   cache: ObjectCache,
@@ -54,8 +54,8 @@ export const findForeignRouterObject = (
   }) ?? null;
 
 /**
- * Returns a finding for each existing object that has a name which the router needs. Before the first write, no such
- * object can belong to this rollout.
+ * Returns a finding for each existing object that has the name of one that the router must create. Before the first
+ * write, no such object can belong to this rollout.
  */
 export const checkRouterObjectNamesFree = (cache: ObjectCache, target: RouterObjectsTarget): readonly Finding[] => {
   const findings: Finding[] = [];
@@ -85,8 +85,8 @@ const buildNameTakenFinding = (ref: ObjectRef, { metadata }: KubeObject): Findin
 };
 
 /**
- * Removes the rollback token from a create request. Past the point of no return, rollback is never re-enabled, so new
- * objects carry only the holder's token.
+ * Removes the fencing token that allows a rollback from a create request. Past the point of no return, rollback is
+ * never re-enabled, so new objects carry only the lock holder's token.
  */
 export const withoutRollbackToken = (request: WriteRequest, { wayBack }: FencingGuard): WriteRequest => {
   if (request.verb !== 'create' || !isRecord(request.body)) return request;
@@ -110,9 +110,12 @@ export const selectDryRunnableRequests = (
 };
 
 /**
- * True if the rollout may put its fencing tokens on a route. The saved state lists the routes, and anyone who can write
- * a ConfigMap in the namespace can write the state. A route in another namespace is therefore claimed only if it routes
- * to the Service, or was claimed for this Deployment before. Every other write tests the claim.
+ * True if the rollout may claim a route by putting its fencing tokens on it. Every later write to the route tests those
+ * tokens.
+ *
+ * The routes come from the saved state, which anyone who can write a ConfigMap in the namespace can forge. A route in
+ * another namespace is therefore claimed only if it routes to the Deployment's Service, or was claimed for this
+ * Deployment before.
  */
 export const mayClaimRoute = (
   cache: ObjectCache,

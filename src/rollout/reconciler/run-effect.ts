@@ -125,7 +125,7 @@ const executeAcknowledgeEffect = async (
   abortSignal: AbortSignal,
 ): Promise<RolloutEvent> => {
   const removed = await store.acknowledge(effect.command, AbortSignal.timeout(READ_TIMEOUT_MS));
-  // A failed removal is retried, so this pause prevents a tight loop.
+  // A failed removal of the command's annotation is retried, so this pause prevents a tight loop.
   if (removed.kind !== 'saved') await clock.sleepUntil(clock.now() + ACKNOWLEDGE_RETRY_MS, abortSignal);
   return { kind: 'acknowledged', effect: effect.id, now: clock.now(), done: removed.kind === 'saved' };
 };
@@ -173,7 +173,10 @@ const executeQueryEffect = async (
   return { kind: 'sampled', effect: effect.id, now, samples: annotatedSamples };
 };
 
-/** Returns the raw data that a `query` metric needs instead of its value, or null if it needs the value. */
+/**
+ * Selects the raw data to fetch for a `query` metric instead of its value: scrape times, or the counters that confirm a
+ * drain. Returns null to fetch the value.
+ */
 const selectRawQueryMode = (rollout: Rollout, { points }: SampleRequest): RawQueryMode => {
   if (points === true) return 'points';
   return shouldReadDrainCounters(rollout) ? 'counters' : null;
@@ -220,7 +223,8 @@ const executeSmokeEffect = async (
   const { clock, workload } = context;
   // A canary that scaled to zero has had no request since its last smoke test, so that result still holds.
   if (smoked?.why === null && workload.isAsleep?.(cache, plan.target, 'canary') === true) {
-    // The short sleep dates the result after the start of the stage.
+    // The sleep of 1 ms gives the result a timestamp after the start of the stage. A result that is not newer than the
+    // stage is ignored.
     await clock.sleepUntil(clock.now() + 1, abortSignal);
     return { kind: 'smoked', effect: effect.id, now: clock.now(), outcome: { kind: 'passed' } };
   }
@@ -249,7 +253,10 @@ const executeWriteEffect = async (
   return { kind: 'written', effect: effect.id, now: context.clock.now(), outcome };
 };
 
-/** Runs the application's tasks that belong to a write, and sends the write itself once they are done. */
+/**
+ * Runs any tasks of a whole-application release that must come before a write, and sends the write itself once they are
+ * done.
+ */
 const writeToCluster = async (
   context: ReconcileContext,
   rollout: Rollout,

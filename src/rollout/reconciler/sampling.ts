@@ -61,15 +61,15 @@ interface SamplingContext {
   readonly rollout: Rollout;
   readonly now: Ms;
   /**
-   * True if the canary may have had traffic before the action began to follow the release. Older data in a query's
-   * range then belongs to this canary.
+   * True if the canary may have had traffic before the action began to follow a Flagger or Argo Rollouts release. Older
+   * data in a query's range then belongs to this canary.
    */
   readonly isJoined?: boolean;
 }
 
 /**
- * Adds the selectors that show when the version is scraped. A query with its own fixed range gets none, because scrape
- * times do not show when that range is filled.
+ * Adds PromQL selectors to a `query` metric, whose samples show when the version's pods were scraped. A query with its
+ * own fixed range gets none, because scrape times do not show when that range is full of data.
  */
 const withScrapeTargetSelectors = (
   query: BoundQuery,

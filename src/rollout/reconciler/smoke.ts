@@ -86,8 +86,8 @@ const sendSmokeTestRequest = async (
   );
   if (response.kind === 'ok') return evaluateSmokeResponse(check, response.value.status, response.value.body);
   if (response.kind === 'forbidden') return toUnsentSmokeOutcome(response);
-  // Through the pod proxy, an unresponsive pod looks like an unresponsive API server. A direct read distinguishes the
-  // two.
+  // Through the API server's pod proxy, an unresponsive pod looks like an unresponsive API server. Reading an object
+  // from the API server shows which of the two is at fault.
   const apiServerResponse = await cluster.read(readableRef, signal);
   if (apiServerResponse.kind !== 'ok' && apiServerResponse.kind !== 'missing')
     return toUnsentSmokeOutcome(apiServerResponse);

@@ -31,9 +31,15 @@ export interface TakeoverOptions {
   readonly command?: RolloutCommand | null;
   /** The point at which this job pauses the rollout. If null, the rollout's saved `until` applies. */
   readonly until?: Until | null;
-  /** With `checks`, the cause to record for the pause if the rollout is not paused yet. */
+  /**
+   * If the rollout is opened only to sample its metrics (`checks`) and is not paused yet, the cause to record for its
+   * pause.
+   */
   readonly pausedBy?: string;
-  /** With `checks`, the failover that moves a halted rollout's traffic to the version that has pods. */
+  /**
+   * If a halted rollout is opened only to be checked (`checks`), the failover that moves its traffic to the version
+   * that still has pods.
+   */
   readonly failover?: { readonly stage: Failover; readonly arms: VersionStatuses };
 }
 
@@ -82,7 +88,8 @@ export const takeOverRollout = async <Input extends TakeoverInput>(
   if (acquired.kind === 'held') return acquired;
   if (acquired.kind === 'failed') return { kind: 'failed', why: acquired.problem.message, canRetry: true };
   const saved = acquired.rollout;
-  // The release is tried only once, because the post step has little time and retries the whole takeover.
+  // Releasing the lock is tried only once, because the action's post step has little time and retries the whole
+  // takeover.
   const releaseLockOnce = (state: 'keep' | 'delete'): Promise<unknown> => releaseLock(input, state, 1);
   if (saved === null) {
     await releaseLockOnce('delete');
@@ -201,11 +208,12 @@ const withUntilGate = (rollout: Rollout, until: Until): Rollout => ({
  */
 const claimRolloutObjects = async (context: ReconcileContext, rollout: Rollout): Promise<Result<null, string>> => {
   const intent = rollout.committedAt === null ? 'claim' : 'hold';
-  // An attempt's outer result decides whether to retry. The inner one is the final result of the claim.
+  // Each attempt returns two nested results. The outer one decides whether to retry, and the inner one says whether the
+  // objects were claimed.
   const result = await retryUntilOk<Result<null, string>>(context.clock, CLAIM_RETRIES, async (isRetry) => {
     const signal = AbortSignal.timeout(CLAIM_TIMEOUT_MS);
-    // The Lease is renewed before a retry. Three attempts can outlast it, and a claim after that could overwrite a
-    // successor's token.
+    // The Lease is renewed before a retry, because three attempts can outlast it. A claim sent after it expired could
+    // overwrite the fencing token of a run that has taken over.
     const renewal = isRetry ? await context.store.renew(signal) : null;
     if (renewal?.kind === 'lost') return ok(problem(renewal.how));
     const options = { signal, remember: () => undefined, isWanted: () => isLockStillValid(context) };

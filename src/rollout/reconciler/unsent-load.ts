@@ -1,5 +1,5 @@
-// Detects when only the canary's generated requests fail to get through. The canary could otherwise pass on the
-// remaining requests alone.
+// Detects when the requests that `load` generates fail to reach the canary, but not stable. The canary could otherwise
+// pass on only the requests that got through.
 import { formatCount } from '../../util/format.ts';
 import type { VersionRole } from '../../util/units.ts';
 
@@ -12,14 +12,14 @@ export interface LoadAttempt {
 /** The number of recent load rounds whose attempts are compared. */
 export const MAX_COMPARED_ROUNDS = 20;
 /**
- * A network problem would hit both versions. It is ruled out once the probability that it spared stable by chance is
- * below this level.
+ * The significance level for blaming lost requests on the canary. A network problem would hit both versions, so it is
+ * ruled out once the probability that it spared stable by chance is below this level.
  */
 const SIGNIFICANCE_LEVEL = 0.001;
 
 /**
- * Returns a message if too many of the canary's requests, and none of stable's, went missing for that to be chance.
- * Returns null otherwise.
+ * Returns a message if none of stable's generated requests were lost, and so many of the canary's that it cannot be
+ * chance. Returns null otherwise.
  */
 export const describeCanaryOnlyRequestLoss = (attempts: readonly LoadAttempt[]): string | null => {
   const lostAttempts = attempts.filter(({ why }) => why !== null);

@@ -8,11 +8,12 @@ import type { ReconcileContext } from './context.ts';
 const WATCH_RETRY_MS: Ms = 60_000;
 
 /**
- * Watches the canary and calls `onPodsLost` as soon as fewer of its pods are ready. Polls during a step are seconds
- * apart, and until the next one those pods' users, or with some routers all users, get errors.
+ * Watches the canary and calls `onPodsLost` as soon as fewer of its pods are ready, which only triggers an early poll.
+ * Polls during a step are seconds apart. Until the next one, the users of the lost pods get errors, and with some
+ * routers all users do.
  *
- * The watch only triggers an early poll. Without the `watch` permission, or if the connection dies unnoticed, the next
- * poll sees the same. It ends when the signal fires, and never throws.
+ * Without the `watch` permission, or if the connection dies unnoticed, the next regular poll finds the loss. The watch
+ * ends when the signal fires, and never throws.
  */
 export const watchCanaryReadyPods = async (
   { cluster, workload, clock }: Pick<ReconcileContext, 'cluster' | 'workload' | 'clock'>,

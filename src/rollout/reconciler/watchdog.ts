@@ -37,8 +37,9 @@ export const buildWatchdogStartRequests = (
 ): readonly WriteRequest[] => {
   const lastResort = buildLastResortRequest(cache, plan.target, guard);
   const returns = [...router.planDeferredRollback(cache, plan.target, guard)];
-  // The watchdog's patches are fixed when it starts, but a cohort's route rule is added and removed later. So the
-  // cohort is rolled back through the canary Service, which always exists.
+  // The watchdog's patches are fixed when it starts, so they cannot target a `match` cohort's route rule, which is
+  // added and removed later. The watchdog instead returns the cohort to stable by pointing the canary Service, which
+  // always exists, at stable's pods.
   if (hasMatchCohort(plan.target) && lastResort !== null) returns.push(lastResort);
   return watchdog?.start(cache, { plan, guard, returns, lastResort }) ?? [];
 };

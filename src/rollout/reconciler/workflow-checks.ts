@@ -22,7 +22,7 @@ type WorkflowInputName = (typeof WORKFLOW_INPUT_NAMES)[number];
 export const buildWorkflowInputs = (plan: Plan, step: number): Readonly<Record<WorkflowInputName, string>> => {
   const { rolloutId, namespace, deployment, canaryService } = plan.target;
   return {
-    // The id depends only on the rollout and the step, so every run computes the same one.
+    // The check's id depends only on the rollout and the step, so a job that takes over computes the same one.
     'check-id': `${rolloutId}-${step + 1}`,
     rollout: rolloutId,
     namespace,

@@ -47,8 +47,9 @@ import { buildWatchdogStartRequests, listWatchdogRefs } from './watchdog.ts';
 const MAX_WRITE_ATTEMPTS = 5;
 
 /**
- * Lists the objects that carry fencing tokens. The canary Service comes first, because it is the last resort and its
- * rollback must be disabled before any other. Router-created objects are included only if they belong to this rollout.
+ * Lists the objects that carry fencing tokens. The canary Service comes first, because the last-resort rollback patches
+ * it, and that rollback must be disabled before any other. Objects that the router creates are included only if they
+ * belong to this rollout.
  */
 const listFencedObjects = (
   { router, workload, guard }: ReconcileContext,
@@ -175,8 +176,8 @@ const planWriteRequests = (
 };
 
 /**
- * Returns warnings about tolerated changes that other clients made to the rollout's objects. Each is reported only
- * once.
+ * Returns warnings about changes that other clients made to the rollout's objects, and that the rollout leaves in
+ * place. Each is reported only once.
  */
 const listToleratedChangeWarnings = (
   { router, workload }: ReconcileContext,
@@ -197,9 +198,9 @@ const listToleratedChangeWarnings = (
 };
 
 /**
- * Carries out one write. A forward write is planned from a fresh read. A rollback uses the cached objects, so that
- * nothing delays it, and reads only after a conflict or if it would have nothing to send. `remember` receives the
- * updated cache.
+ * Carries out one write. A write that advances the rollout is planned from a fresh read. A rollback is planned from the
+ * cached objects, so that nothing delays it, and reads the cluster only after a conflict or if it would have nothing to
+ * send. `remember` receives the updated cache.
  */
 export const executeWriteIntent = async (
   context: ReconcileContext,
@@ -209,7 +210,7 @@ export const executeWriteIntent = async (
   options: {
     readonly signal: AbortSignal;
     readonly remember: (cache: ObjectCache) => void;
-    /** Called right before each forward request, so that a cancellation or a lost lock stops it. */
+    /** Called right before each request that advances the rollout, so that a cancellation or a lost lock stops it. */
     readonly isWanted?: () => boolean;
     /**
      * The traffic splits that this run has written. If unset, changes to the route by other clients are not detected.
@@ -252,7 +253,8 @@ export const executeWriteIntent = async (
       isWanted,
     });
     if (!planned.ok) return planned.problem;
-    // If the cache shows nothing to roll back, it is read again, because a write may have landed since.
+    // If the cached objects show nothing to roll back, the cluster is read again, because a write may have landed since
+    // they were cached.
     if (isRollback && attempt === 0 && planned.value.length === 0) continue;
     if (isRollback && attempt > 0) {
       const rollbackBlocker = findRollbackBlocker(context, rollout, planned.value, latestCache);
@@ -277,8 +279,8 @@ const describeUnservedRoute = (route: ObjectRef): string =>
   `${formatObjectRef(route)} is no longer readable, because the cluster has stopped serving ${route.plural} in ${route.apiVersion}`;
 
 /**
- * True if the write needs the canary's copied objects. Other writes skip reading them, so that an unreadable policy
- * cannot block a traffic shift.
+ * True if the write needs the objects that were copied for the canary, such as NetworkPolicies. Other writes skip
+ * reading them, so that an unreadable copy cannot block a traffic shift.
  */
 const touchesCopiedResources = (intent: WriteIntent): boolean => {
   if (intent.kind === 'workload')
@@ -336,8 +338,8 @@ const CANCELLED_OUTCOME: WriteOutcome = {
 };
 
 /**
- * Sends a write's requests. Forward requests go in order and stop at the first problem. Rollback requests go in
- * parallel, because every route that returns traffic helps.
+ * Sends a write's requests. Requests that advance the rollout go in order and stop at the first problem. Rollback
+ * requests go in parallel, because every route that returns traffic helps.
  */
 const sendWriteRequests = async (
   context: ReconcileContext,

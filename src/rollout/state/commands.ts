@@ -180,8 +180,8 @@ const removeCommandAnnotations = (
 ): Promise<CallResult<null>> => {
   const planPatch = (configMap: KubeObject): PlannedPatch<null> => {
     const pendingCommand = readCommandAnnotation(configMap);
-    // The id is compared too, because a job's own command is not stored, and may have the same text as one that a user
-    // wrote.
+    // The command's id is compared as well as its text. A job's own command is never stored in the annotations, and
+    // must not remove a user's pending command that has the same text.
     if (pendingCommand?.raw !== raw || pendingCommand.id !== id) return { operations: [], done: null };
     const operations: PatchOperation[] = [];
     for (const key of COMMAND_ANNOTATIONS) {

@@ -15,8 +15,8 @@ import type { Ms } from '../../util/units.ts';
 export const LEASE_SECONDS = 30;
 const POLL_INTERVAL_MS: Ms = 1_000;
 /**
- * The most time that one poll adds to a Lease's observed age. A clock jump or a hanging read does not count as time in
- * which the Lease was watched.
+ * The most that one poll adds to the time for which a Lease has been seen unrenewed. A clock jump or a hanging read
+ * therefore cannot make a live holder's Lease look expired.
  */
 const MAX_COUNTED_POLL_MS: Ms = 3 * POLL_INTERVAL_MS;
 const MAX_CONFLICTS = 5;
@@ -125,8 +125,8 @@ export const getLeaseHolder = (lease: KubeObject): string | null => {
 };
 
 /**
- * Explains to a run how it lost the lock. The new holder is named by its run URL if possible, and not by the id that
- * proves its identity.
+ * Explains to a run how it lost the lock. The new holder is named by the URL of its workflow run, or by its
+ * `holderIdentity` if there is no URL.
  */
 export const describeLeaseLoss = (lease: KubeObject): string => {
   const holder = getLeaseHolder(lease);
@@ -185,8 +185,9 @@ const acquireLease = async (
 };
 
 /**
- * Watches another run's Lease for its whole duration. The clocks of two machines are never compared, and only a renewal
- * counts. Returns `held` if a live holder renews or takes the Lease, and `available` if it can be taken.
+ * Watches another run's Lease for one full lease duration. Only a change to the Lease shows that its holder is alive.
+ * Its timestamps are not used, so the clocks of two machines are never compared. Returns `held` if a live holder renews
+ * or takes the Lease, and `available` if it can be taken.
  */
 const waitForLeaseExpiry = async (
   lease: KubeObject,

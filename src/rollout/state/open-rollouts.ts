@@ -61,15 +61,15 @@ const compareByNamespaceAndName = (a: OpenRollout, b: OpenRollout): number => {
 };
 
 /**
- * Returns the rollout that a state ConfigMap or a Lease belongs to. Returns null if its name is not a state's name,
- * whatever its labels are.
+ * Returns the rollout that a state ConfigMap or a Lease belongs to. Returns null if the object's name lacks the prefix
+ * of the action's state objects, whatever its labels are.
  */
 const toOpenRollout = (configMap: KubeObject, listedNamespace: string | null): OpenRollout | null => {
   const { name, namespace = listedNamespace ?? '' } = configMap.metadata;
   if (!name.startsWith(STATE_NAME_PREFIX) || !OBJECT_NAME_PATTERN.test(namespace)) return null;
   const savedName = readDeploymentNameFromState(configMap);
-  // The saved name is used only if it matches the ConfigMap's name, so that one Deployment's state cannot direct a
-  // sweep to another.
+  // The Deployment name in the saved state is used only if it matches the ConfigMap's name, so that one Deployment's
+  // state cannot direct a sweep to another Deployment.
   const deployment =
     savedName !== null && buildStateObjectName(savedName) === name ? savedName : name.slice(STATE_NAME_PREFIX.length);
   return OBJECT_NAME_PATTERN.test(deployment) ? { namespace, deployment } : null;

@@ -28,9 +28,11 @@ const MAX_LIST_ENTRIES = 200;
 const MAX_TEXT_LENGTH = 4_000;
 
 /**
- * Serialises a rollout for its ConfigMap. Open effects and series cursors are not saved, because a resumed rollout
- * polls again and drops each series' first sample. Long texts, old commands and old warnings are truncated. If the
- * state is still too large, the metrics of the oldest steps are dropped, and then the counts by HTTP route.
+ * Serialises a rollout for its ConfigMap. Effects in progress are not saved, because a resumed rollout polls again.
+ * Neither is the last point read from each metric series, because a resumed rollout drops each series' first sample.
+ *
+ * Long texts, old commands and old warnings are truncated. If the state is still too large, the metrics of the oldest
+ * steps are dropped, and then the counts by HTTP route.
  */
 export const serialiseRollout = (
   rollout: Rollout,
@@ -86,8 +88,8 @@ const truncateLongStrings = (_key: string, value: unknown): unknown =>
   typeof value === 'string' ? value.slice(0, MAX_TEXT_LENGTH) : value;
 
 /**
- * Limits the list of saved commands. The oldest acknowledged ones are dropped first, because a command that is still in
- * the cluster must stay known or it would be applied again.
+ * Limits the list of saved commands, dropping first the oldest ones whose annotations have been removed. A command
+ * whose annotation is still in the cluster must stay in the list, or it would be applied again.
  */
 const keepNewestCommands = (commands: Rollout['asked']): Rollout['asked'] => {
   const surplus = Math.max(0, commands.length - MAX_LIST_ENTRIES);

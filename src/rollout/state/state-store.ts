@@ -339,9 +339,11 @@ const saveRolloutState = async (
 type ConfigMapData = Readonly<Record<string, string>>;
 
 /**
- * Builds the ConfigMap's `hold` key: the number of seconds for which the watchdog leaves a paused rollout alone. The
- * watchdog cannot parse JSON, and has its own clock. The value `halted` has no time limit, because a person must act
- * and there may be no stable to return to.
+ * Builds the state ConfigMap's `hold` key: the number of seconds for which the watchdog leaves a paused rollout alone.
+ * It is a plain duration in a key of its own, because the watchdog cannot parse JSON and has its own clock.
+ *
+ * For a halted rollout the value is `halted`, which has no time limit, because a person must act and there may be no
+ * stable to return to.
  */
 const buildWatchdogHoldData = ({ phase, paused, plan, finishedAt }: Rollout): ConfigMapData => {
   if (phase === 'halted') return { hold: 'halted' };
@@ -355,8 +357,8 @@ type SaveFailure = Exclude<StateWriteResult, { kind: 'saved' }>;
 const buildSaveFailure = (problem: CallProblem): SaveFailure => ({ kind: 'failed', problem });
 
 /**
- * Returns null if this run still holds the Lease, and otherwise the failure. Only the holder may repair a ConfigMap
- * that is missing or has another token.
+ * Returns null if this run still holds the Lease, and otherwise the failure. Only the Lease's holder may repair a state
+ * ConfigMap that is missing or has another run's token.
  */
 const checkLeaseOwnership = async (
   context: StoreContext,

@@ -29,11 +29,14 @@ const TTL_AFTER_FINISHED_SECONDS = 3600;
  * The Job's `backoffLimit`. Each restart of its container counts, and the delay between restarts grows to five minutes.
  */
 const MAX_RESTARTS = 100;
-/** Any UID other than 0 works. It is set because many kubectl images run as root by default. */
+/**
+ * The watchdog container's UID. Any value other than 0 works. It is set because many kubectl images run as root by
+ * default.
+ */
 const NON_ROOT_UID = 65_532;
 const HOME_DIR = '/tmp';
 const SERVICE_ACCOUNT_DIR = '/var/run/secrets/kubernetes.io/serviceaccount';
-/** The readiness probe runs often, because the first weight waits for it. */
+/** The watchdog's readiness probe runs often, because the canary gets no traffic until the watchdog is ready. */
 const PROBE_INTERVAL_SECONDS = 2;
 
 export const MANAGED_BY_LABELS = { 'app.kubernetes.io/managed-by': 'canary-rollout' } as const;
@@ -111,7 +114,7 @@ const buildWatchdogScriptEnv = (
   AFTER: String(toWholeSeconds(afterMs)),
   EVERY: String(POLL_INTERVAL_SECONDS),
   ...buildLastResortEnv(orders.lastResort, orders),
-  // The time since boot is used because it is monotonic.
+  // The watchdog script measures time by the system's uptime, because that clock is monotonic.
   CLOCK: '/proc/uptime',
   HOME: HOME_DIR,
   ACCOUNT: SERVICE_ACCOUNT_DIR,

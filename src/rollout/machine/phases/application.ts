@@ -1,5 +1,5 @@
-// The stages that releasing a whole application adds to a rollout. The application's `promote` and `revert` steps run
-// inside the stages that update and revert stable.
+// The stages that a rollout gains when it releases a whole application and not only a Deployment. The application's
+// `promote` and `revert` tasks have no stages of their own, and run inside those that update and revert stable.
 
 import type { ApplicationStep } from '../../../model/application.ts';
 import type { Plan } from '../../../model/plan.ts';
@@ -20,8 +20,8 @@ import {
 export const isApplicationRelease = ({ plan }: Rollout): boolean => plan.target.application !== undefined;
 
 /**
- * Returns the time limit of a stage that may run application tasks. With an application it is at least the rollout's
- * `timeout`, because each task has its own limit.
+ * Returns the time limit of a stage that may run the tasks of a whole-application release. In such a release, the stage
+ * gets at least the rollout's `timeout`, because each task already has its own limit.
  */
 export const getApplicationStageTimeoutMs = ({ target, timings }: Plan, defaultMs: Ms = 60_000): Ms =>
   target.application === undefined ? defaultMs : Math.max(defaultMs, timings.timeoutMs);
@@ -34,8 +34,8 @@ export const findApplicationStep = (intent: WriteIntent): ApplicationStep | null
 };
 
 /**
- * Returns how long the application's tasks have gone without a response. A waiting task responds every second. A Helm
- * upgrade is a single open write, and never counts as stalled.
+ * Returns how long the tasks of a whole-application release have gone without reporting back. A task that is waiting
+ * reports every second. A Helm upgrade is one long call, and never counts as stalled.
  */
 export const getApplicationStallMs = (rollout: Rollout, intent: WriteIntent | null, now: Ms): Ms => {
   const isDue =

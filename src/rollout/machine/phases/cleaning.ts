@@ -16,8 +16,8 @@ const describeRouteRestoreWait = (rollout: Rollout): string | null => {
   const writeWait = describeWriteWait(rollout);
   if (writeWait !== null) return writeWait;
   if (findFreshObservation(rollout)?.restored !== true) return 'the route to be restored';
-  // On Knative, one object holds both the template and the traffic split. It is restored only once the router has
-  // accepted it.
+  // A Knative Service holds both the pod template and the traffic split. It counts as restored only once its status
+  // shows that Knative has accepted the change.
   return willCanaryBecomeStable(rollout) ? describeRouterStatusWait(rollout) : null;
 };
 
@@ -29,8 +29,8 @@ const describeCanaryDeletionWait = (rollout: Rollout): string | null => {
 };
 
 /**
- * Builds the stage that restores the user's own canary Deployment. After a promotion it keeps the new version, because
- * the old one would be a downgrade for its users.
+ * Builds the stage that restores the user's own canary Deployment. After a promotion, that Deployment keeps the new
+ * version, because the old one would be a downgrade for its users.
  */
 const buildCanaryRestoreStage = ({ phase, undoes }: Rollout): WorkloadStage => ({
   kind: 'give-back',

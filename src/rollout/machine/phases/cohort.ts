@@ -5,14 +5,14 @@ import { toWeightOnlyTraffic } from '../../../model/traffic.ts';
 import { defineStage, describeWeightVerificationWait, type StageDefinition } from './stage-definition.ts';
 
 /**
- * Two scrapes are needed, because the first may still include requests that were in flight when the cohort's route rule
- * was removed.
+ * The scrapes to wait for after the cohort's route rule was removed. Two are needed, because the first may still
+ * include requests that were in flight at the removal.
  */
 const MIN_SCRAPES_AFTER_COHORT = 2;
 
 /**
- * Describes the wait for a metric to report the cohort's last requests, or returns null. Requests that are reported
- * late would count as evidence for the first weight.
+ * Describes the wait for a metric to report the cohort's last requests, or returns null. Without this wait, cohort
+ * requests that are reported late would be analysed as traffic of the first weight.
  */
 const describeCohortDataWait = ({ plan, metrics }: Rollout): string | null => {
   const laggingMetric = metrics.find(

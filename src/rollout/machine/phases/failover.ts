@@ -36,8 +36,8 @@ export const findFailoverDuringStableWait = (rollout: Rollout): Failover | null 
   const { observation, stage, plan } = rollout;
   if (observation === null || !hasStageFlag(stage, 'mayFailOver')) return null;
   const failover = findNeededFailover(rollout, observation);
-  // If an in-place update leaves stable without pods, that is handled as a failure instead: the canary is scaled up,
-  // and the rollout halts.
+  // If an in-place update (`promote-at: last-step`) leaves stable without pods, that is handled as a failure and not as
+  // a failover: the canary is scaled up, and the rollout halts.
   if (failover === 'without-stable' && hasStageFlag(stage, 'awaitsUpdatedStable') && isStableUpdatedInPlace(plan))
     return null;
   return failover;
@@ -66,7 +66,10 @@ const defineFailoverStage = (name: Failover, weight: number): StageDefinition =>
     onFailure: 'halt',
   });
 
-/** The failover stages. They are not part of the normal sequence, and are entered only by name. */
+/**
+ * The stages that move all traffic to the only version that still has pods. They are not part of the normal sequence,
+ * and are entered only by name.
+ */
 export const failoverStages: readonly StageDefinition[] = [
   defineFailoverStage('without-canary', 0),
   defineFailoverStage('without-stable', ALL_TRAFFIC),

@@ -11,13 +11,16 @@ export const isStableUpdatedInPlace = ({ abilities, promoteAt }: Plan): boolean 
   abilities.allTraffic && promoteAt === 'last-step';
 
 /**
- * True if the job must end here because of `until: promotion`. The canary then has all traffic (with `route: replicas`,
- * its last share), and the user updates stable.
+ * True if the job must end here because of `until: promotion`, and leave updating stable to the user. The canary then
+ * has all traffic, or with `route: replicas` the share of its last step.
  */
 export const shouldPauseAtPromotion = ({ plan, untilReached, stage }: Rollout): boolean =>
   plan.conduct.until?.kind === 'promotion' && !untilReached && hasStageFlag(stage, 'isPointOfNoReturn');
 
-/** True if the job ended at `until: promotion`, and no `promote` command has made the action update stable since. */
+/**
+ * True if updating stable is left to the user: a job ended at `until: promotion`, and no `promote` command has since
+ * told the action to update stable.
+ */
 export const isStableDeployedByUser = ({ plan, untilReached, skipsSteps }: Rollout): boolean =>
   plan.conduct.until?.kind === 'promotion' && untilReached && !skipsSteps;
 
@@ -53,12 +56,13 @@ const computeCanaryCapacityWeight = (rollout: Rollout): BasisPoints => {
 };
 
 /**
- * Returns the canary's weight after a failed promotion. It is 100% if the canary has enough pods or stable has none.
- * Otherwise it is the weight that the canary's pods can serve, except that an existing weight stays if the updated
- * stable is not at fault.
+ * Returns the canary's weight after a failed promotion. It is 100% if the canary has enough pods for all traffic, or if
+ * stable has no ready pods. Otherwise a canary that has traffic keeps its weight, unless the updated stable caused the
+ * failure. In the remaining cases, the canary gets the weight that its ready pods can serve.
  */
 export const computeFallbackCanaryWeight = (rollout: Rollout): BasisPoints => {
-  // After the `keep-capacity` stage, the canary's pods have just been seen ready.
+  // The `keep-capacity` stage has just seen the scaled-up canary's pods ready, so after it the canary can serve all
+  // traffic.
   const hasPods = !isStableUpdatedInPlace(rollout.plan) || rollout.stage.name === 'keep-capacity';
   if (hasPods || countReadyStablePods(rollout) === 0) return ALL_TRAFFIC;
   const { canary } = rollout.traffic.wanted;

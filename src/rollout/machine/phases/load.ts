@@ -25,8 +25,9 @@ const isStepWithoutUsers = (step: PlannedStep | undefined): boolean =>
   step?.weight === 0 && step.match !== true && step.mirror === undefined;
 
 /**
- * True if the plan needs a separate `load` stage. A first step at weight 0 serves the same purpose. With `route:
- * replicas`, the canary has no pods before the first step.
+ * True if the plan needs a separate stage that sends the `load` requests before the canary gets users. No such stage is
+ * needed if the first step has weight 0, because that step does the same. None is possible with `route: replicas`,
+ * where the canary has no pods before the first step.
  */
 export const hasLoadStage = ({ load, abilities, steps }: Plan): boolean =>
   load !== undefined && abilities.unit === 'requests' && !isStepWithoutUsers(steps[0]);
@@ -35,8 +36,8 @@ export const getLoadStageDurationMs = (plan: Plan): Ms =>
   hasLoadStage(plan) ? (plan.load?.rounds ?? 0) * LOAD_ROUND_MS : 0;
 
 /**
- * True if generated requests stop when the canary gets its first users. Requests sent to `load-url` cannot be
- * subtracted from the metrics.
+ * True if the requests that `load` generates must stop when the canary gets its first users. Requests sent to
+ * `load-url` cannot be subtracted from the metrics, and would be analysed as user traffic.
  */
 export const shouldStopLoadBeforeUsers = ({ load, metrics }: Plan): boolean =>
   load?.hasUrl === true && metrics.length > 0;
@@ -48,9 +49,9 @@ export const shouldSendLoad = ({ plan, phase, stage, step, checks }: Rollout): b
 };
 
 /**
- * Returns the canary's share of the generated requests. If there are metrics, the share follows the weight. Generated
- * requests that cannot be subtracted then make up the same part of both versions' traffic, and skew neither the
- * comparison nor the observed share.
+ * Returns the canary's share of the requests that `load` generates. If there are metrics, this share follows the
+ * canary's weight. Generated requests that cannot be subtracted from the metrics then make up the same fraction of each
+ * version's traffic. They skew neither the comparison of the versions nor the canary's observed traffic share.
  */
 export const computeCanaryLoadShare = ({ plan, phase, step, traffic: { wanted } }: Rollout): number => {
   if (plan.metrics.length === 0 || phase === 'preparing' || isStepWithoutUsers(plan.steps[step])) return 0.5;

@@ -40,7 +40,8 @@ const hasPreviewPod = ({ plan }: Rollout): boolean => plan.target.preview?.own !
 /** The stages that start the new version next to stable, before it gets any user traffic. */
 export const preparingStages: readonly StageDefinition[] = [
   defineStage('claim', 'refused-by-cluster', { intent: () => ({ kind: 'claim' }) }),
-  // The application is prepared before the autoscaler is pinned, because a migration can take a long time.
+  // The application's preparation, which includes its migration, runs before stable's autoscaler is pinned. A migration
+  // can take a long time, and the autoscaler would be pinned throughout.
   prepareApplicationStage,
   // The autoscaler is pinned before the rollout relies on stable's pods. From here on, stable is not scaled below its
   // initial size.
@@ -54,20 +55,21 @@ export const preparingStages: readonly StageDefinition[] = [
     applies: ({ plan }) => plan.target.canaryService !== null,
     intent: () => ({ kind: 'workload', stage: { kind: 'canary-service' } }),
   }),
-  // The copied objects, such as NetworkPolicies, must exist before the canary's pods start.
+  // The objects that are copied for the canary, such as NetworkPolicies, must exist before the canary's pods start.
   defineStage('companions', 'refused-by-cluster', {
     applies: ({ plan }) => listCopiedResources(plan.target, false).length > 0,
     intent: () => ({ kind: 'workload', stage: { kind: 'companions', services: false } }),
   }),
-  // Copying these Services may fail, because a quota that could not be read may allow only the canary's own Service.
-  // Continuing is safe, because missing data never passes the analysis.
+  // This stage copies, for the canary, the Services through which pods are scraped. That may fail if a quota, which
+  // pre-flight could not read, allows only the canary's own Service. Continuing is safe, because missing metric data
+  // never passes the analysis.
   defineStage('scraped-services', 'refused-by-cluster', {
     applies: ({ plan }) => listCopiedResources(plan.target, true).length > 0,
     intent: () => ({ kind: 'workload', stage: { kind: 'companions', services: true } }),
     onFailure: 'go-on',
   }),
-  // Traffic is pinned before the canary is deployed, because the latest revision may otherwise get all traffic as soon
-  // as it is ready.
+  // On Knative, traffic is pinned to the stable revision before the canary is deployed. Otherwise the canary, as the
+  // latest revision, may get all traffic as soon as it is ready.
   defineStage('pin', 'refused-by-cluster', {
     applies: willCanaryBecomeStable,
     intent: () => ({ kind: 'workload', stage: { kind: 'pin' } }),
@@ -98,11 +100,13 @@ export const preparingStages: readonly StageDefinition[] = [
     applies: (rollout) => isTrafficSplitByRouter(rollout) && rollout.plan.abilities.zeroWeightEntry,
     desiredTraffic: () => toWeightOnlyTraffic(0),
     intent: () => ({ kind: 'traffic', want: toWeightOnlyTraffic(0) }),
-    // The router's settle time is not awaited here, because the next stage waits at least that long.
+    // This stage does not wait for the router's proxies to apply the route change, because the next stage waits at
+    // least that long.
     waitingFor: describeRouterStatusWait,
     deadlineMs: ({ timings }) => timings.verifyMs,
   }),
-  // This wait detects a controller that reverts the route change, before any traffic has moved.
+  // This stage waits to see whether a controller reverts the route change, so that the rollout finds out before any
+  // traffic has moved.
   defineStage('settle', 'route-changed', {
     applies: (rollout) => isTrafficSplitByRouter(rollout) && rollout.plan.abilities.zeroWeightEntry,
     waitingFor: (rollout, now) => {
@@ -114,7 +118,8 @@ export const preparingStages: readonly StageDefinition[] = [
     },
     deadlineMs: ({ timings }) => timings.standMs + timings.verifyMs,
   }),
-  // The preview pod has been ready throughout the settle time, so the proxies know its endpoint.
+  // The preview is opened after the `settle` stage. The preview pod has been ready throughout that wait, so the
+  // router's proxies know its endpoint.
   defineStage('open-preview', 'weight-not-confirmed', {
     applies: ({ plan }) => plan.target.preview !== undefined && !hasMatchCohort(plan.target),
     desiredTraffic: (rollout) => buildDesiredTraffic(rollout, 0),
@@ -127,8 +132,8 @@ export const preparingStages: readonly StageDefinition[] = [
   loadStage,
   // The workflow checks run once every way of reaching the canary is in place.
   workflowsStage,
-  // The first weight waits until the watchdog has read the Lease. From then on, the rollout is safe even if the runner
-  // dies.
+  // The canary gets its first traffic only after the watchdog Job has read the rollout's Lease. From then on, the
+  // watchdog returns traffic to stable if the runner dies.
   defineStage('watchdog', 'watchdog-not-ready', {
     applies: ({ plan }) => plan.watchdog !== null,
     intent: () => ({ kind: 'watchdog' }),

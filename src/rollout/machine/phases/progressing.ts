@@ -96,7 +96,8 @@ const buildPrescaleIntent = (rollout: Rollout): WriteIntent | null => {
 
 const describeShiftWait = (rollout: Rollout, now: Ms): string | null => {
   if (isTrafficSplitByRouter(rollout)) return describeWeightVerificationWait(rollout, now);
-  // With `route: replicas`, the shift waits for canary pods, so their problem is the one to report.
+  // With `route: replicas`, a weight takes effect when the canary's new pods are ready. The wait for those pods is
+  // therefore reported first, with the reason why they are not ready.
   return (
     describeWriteWait(rollout) ??
     describeCanaryPodsWait(rollout, getCurrentPlannedStep(rollout).canaryReplicas) ??
@@ -126,8 +127,8 @@ export const progressingStages: readonly StageDefinition[] = [
     applies: (rollout) =>
       isTrafficSplitByRouter(rollout) &&
       (hasCanaryAutoscaler(rollout) ||
-        // With `match`, the watchdog may have pointed the canary's Service at stable, and this stage's write restores
-        // it.
+        // With `match`, the watchdog may have pointed the canary's Service at stable. This stage therefore always runs,
+        // because its write points the Service at the canary again.
         hasMatchCohort(rollout.plan.target) ||
         (rollout.step > 0 && needsMorePodsThanPreviousStep(rollout, rollout.step)) ||
         (rollout.observation?.canary?.replicas ?? 0) < getCurrentStepReplicas(rollout)),

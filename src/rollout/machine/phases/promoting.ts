@@ -39,12 +39,12 @@ const needsStableUpdate = (rollout: Rollout): boolean => !willCanaryBecomeStable
 /** True if the updated stable is analysed before it gets all traffic back. */
 const shouldReturnTrafficInSteps = ({ plan }: Rollout): boolean => plan.abilities.allTraffic;
 
-/** The canary's weight during the first return step, which sends 20% of the traffic to the updated stable. */
+/** The canary's weight when traffic starts to return to the updated stable, which then gets 20%. */
 const FIRST_RETURN_CANARY_WEIGHT = ALL_TRAFFIC - 2_000;
 
 /**
- * Returns the traffic split for the first return step. After an in-place update or a failover, stable may already have
- * more traffic, and then keeps it.
+ * Returns the traffic split with which traffic starts to return to the updated stable. After an in-place update or a
+ * failover, stable may already have more traffic than that, and then keeps it.
  */
 const buildFirstReturnTraffic = (rollout: Rollout): Traffic =>
   buildDesiredTraffic(rollout, Math.min(rollout.traffic.wanted.canary, FIRST_RETURN_CANARY_WEIGHT));
@@ -55,8 +55,8 @@ const buildRevertStableStage = ({ plan }: Rollout): WorkloadStage => ({
   template: plan.stableTemplate,
 });
 
-// A rolling update may start its pods one at a time, while the canary serves all users, so the timeout grows with the
-// replicas. The Deployment's own progress deadline detects a stuck update.
+// The timeout for stable's rolling update grows with its replicas, because the update may start its pods one at a time.
+// The canary serves all users meanwhile, and the Deployment's own progress deadline detects a stuck update.
 const getRollingUpdateTimeoutMs = ({ timings, stableReplicas }: Plan): Ms =>
   timings.readyMs * Math.max(1, stableReplicas);
 
@@ -84,7 +84,10 @@ const lacksQueryMeasurement = ({ plan, metrics }: Rollout, name: string): boolea
   plan.metrics.some((spec) => spec.name === name && spec.kind === 'measured') &&
   metrics.some((metric) => metric.name === name && metric.measurements === 0);
 
-/** Extra time for the response to a query that was sent at the last moment. */
+/**
+ * Extra time in the analysis of the updated stable, so that a metric query sent at the last moment can still get its
+ * response.
+ */
 const FINAL_QUERY_GRACE_MS: Ms = 15_000;
 
 /**
@@ -93,15 +96,17 @@ const FINAL_QUERY_GRACE_MS: Ms = 15_000;
  * ever.
  */
 const describeStableAnalysisWait = (rollout: Rollout, now: Ms): string | null => {
-  // An undone promotion is not analysed, because the old version had all traffic before.
+  // When a promotion is undone, the reverted stable is not analysed, because its old version served all traffic before
+  // the rollout.
   if (rollout.undoes) return null;
   const { noDataMs, minWindowMs } = rollout.plan.timings;
-  // A provider that scrapes only every few minutes may have its first value after `noDataMs`, so the wait has a lower
-  // bound.
+  // A metrics provider that scrapes only every few minutes may have its first value later than `no-data-timeout`. The
+  // time limit for waiting is therefore never shorter than the provider needs.
   const minWaitMs = computeMinStepDuration(rollout.plan, 'return') + 2 * getMaxBucketWaitPerStep(rollout.plan);
   const maxWaitMs = Math.max(minWaitMs + FINAL_QUERY_GRACE_MS, Math.min(noDataMs, Math.max(60_000, 2 * minWindowMs)));
   const waitedMs = now - (rollout.stage.verifiedAt ?? now);
-  // After this minimum time, the stage keeps waiting while a metric has no value.
+  // The updated stable is analysed for at least `returnMs`. After that, the stage keeps waiting only while a metric has
+  // no value.
   if (waitedMs < rollout.plan.timings.returnMs) return 'the analysis of the updated stable';
   return waitedMs < maxWaitMs && !isCanaryDownAndStableUp(rollout) ? describeMissingStableData(rollout) : null;
 };
@@ -153,7 +158,8 @@ export const promotingStages: readonly StageDefinition[] = [
     deadlineMs: (plan) => getApplicationStageTimeoutMs(plan),
     onFailure: 'halt',
   }),
-  // After `until: promotion`, the user's deploy step updates stable. The next two stages are entered only by name.
+  // After `until: promotion`, the user's deploy step updates stable. The next two stages read stable and wait for that
+  // update. They are not part of the normal sequence, and are entered only by name.
   defineStage('read-stable', 'stable-not-updated', {
     watchedStage: () => ({ kind: 'update-stable' }),
     waitingFor: () => 'the status of stable',
@@ -174,8 +180,8 @@ export const promotingStages: readonly StageDefinition[] = [
     deadlineMs: getRollingUpdateTimeoutMs,
     onFailure: 'halt',
   }),
-  // This stage undoes a promotion, and is entered only by name. If stable already has a hotfix, the hotfix stays and
-  // its rollout is awaited.
+  // This stage undoes a promotion, and is not part of the normal sequence. If the user has already deployed a hotfix to
+  // stable, the stage keeps the hotfix and waits for its rolling update.
   defineStage('revert-stable', 'promote-failed', {
     intent: (rollout) =>
       isStableDeployedByUser(rollout) ? null : { kind: 'workload', stage: buildRevertStableStage(rollout) },

@@ -58,8 +58,8 @@ export const describeLingeringPodsWarning = (rollout: Rollout): string | null =>
 };
 
 /**
- * Describes why traffic is not back on stable yet, or returns null once it is. After the last resort the weights are
- * unchanged, but every backend points to stable.
+ * Describes why traffic is not back on stable yet, or returns null once it is. If the rollback pointed the canary
+ * Service at stable's pods as a last resort, the weights are unchanged, but all traffic reaches stable.
  */
 const describeRollbackWait = (rollout: Rollout, now: number): string | null => {
   if (hasSupersededWriteInFlight(rollout)) return 'an in-flight write';
@@ -69,11 +69,11 @@ const describeRollbackWait = (rollout: Rollout, now: number): string | null => {
     return describeWeightVerificationWait(rollout, now) ?? 'the weights to be restored';
   if (countLingeringCanaryPods(rollout) > 0) {
     if (describeLingeringPodsWarning(rollout) === null) return describeWeightVerificationWait(rollout, now);
-    // The pods have had their time to terminate, so only the router's status is still awaited.
+    // The time limit for the canary's pods to terminate has passed, so the rollback only waits for the router's status.
     return describeRouterStatusWait(rollout);
   }
-  // If another client removed the rollout's backends from the route, nothing routes to the canary, and no status will
-  // ever confirm the weights.
+  // The rollback ends without confirmation if another client removed the rollout's backends from the route. Nothing
+  // routes to the canary then, and no router status will ever confirm the weights.
   const hasSettled = now - rollout.stage.since >= rollout.plan.timings.settleMs;
   if (hasSettled && (observation.trafficProblem !== null || hasRouterProcessedWeights(observation))) return null;
   return describeWeightVerificationWait(rollout, now);
@@ -97,8 +97,8 @@ export const rollbackStages: readonly StageDefinition[] = [
     deadlineMs: () => Number.POSITIVE_INFINITY,
     onFailure: 'go-on',
   }),
-  // The old version is redeployed before the route is restored, because the original route may send traffic to the
-  // latest revision.
+  // On Knative, the old version is redeployed before the route is restored. The original route may send traffic to the
+  // latest revision, which until then is the failed canary.
   defineStage('withdraw', 'canary-not-ready', {
     applies: willCanaryBecomeStable,
     intent: () => ({ kind: 'workload', stage: { kind: 'withdraw' } }),

@@ -43,8 +43,8 @@ export const describePendingWorkflowCheck = (rollout: Rollout): string | null =>
 };
 
 /**
- * The stage that runs the workflow and Job checks before the canary gets users. It comes after all checks that fail
- * faster.
+ * The stage that runs the workflow and Job checks before the canary gets users. It comes after the smoke tests and the
+ * load test, which find a bad canary sooner.
  */
 export const workflowsStage: StageDefinition = defineStage('workflows', 'check-failed', {
   applies: (rollout) => listRequiredChecks(rollout).length > 0,
@@ -58,7 +58,7 @@ export const workflowsStage: StageDefinition = defineStage('workflows', 'check-f
 const canStartChecks = ({ stage, checks, paused }: Rollout): boolean =>
   stage.name === 'workflows' || (hasStageFlag(stage, 'holdsStep') && !(checks && paused !== null));
 
-/** Adds the workflow and Job checks that must start now to the state, as requested. */
+/** Records in the rollout's state that the workflow and Job checks which must start now have been requested. */
 export const withDueChecksRequested = (rollout: Rollout, now: Ms): Rollout => {
   if (!canStartChecks(rollout)) return rollout;
   const dueChecks = listRequiredChecks(rollout).filter(
@@ -129,7 +129,7 @@ const getWorkflowPollIntervalMs = (ageMs: Ms): Ms => Math.min(30_000, Math.max(5
  */
 const FIRST_POLL_DELAY_MS: Ms = 10_000;
 
-/** Extra time that a check gets for its first requests after a rate limit has ended. */
+/** Extra time that a workflow check gets after GitHub's rate limit has ended, for its first API requests. */
 const RATE_LIMIT_GRACE_MS: Ms = 30_000;
 
 /**
@@ -208,7 +208,8 @@ export const recordCheckOutcome = (
     const previous = rollout.workflows?.[index];
     return state !== previous?.state || run?.id !== previous.run?.id || rateLimitedMs !== previous.rateLimitedMs;
   });
-  // A change is saved, so that a job which takes over can find the workflow run.
+  // Any change to a check increases `revision`, which causes the state to be saved. A job that takes over can then find
+  // the check's workflow run.
   return { ...rollout, workflows: checks, revision: rollout.revision + (hasChanged ? 1 : 0) };
 };
 
