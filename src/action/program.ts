@@ -124,8 +124,8 @@ const runPostStep = async (run: WorkflowStep): Promise<number> => {
 };
 
 /**
- * Finishes a rollout that the main step had no time to finish. Uses the same Lease holder, and reads the state from the
- * cluster.
+ * In the post step, finishes a rollout that the main step had no time to finish. It acts as the same Lease holder as
+ * the main step, and reads the rollout's state from the cluster.
  */
 const finishInterruptedRollout = async (run: WorkflowStep): Promise<number> => {
   const savedRun = loadSavedRun();
@@ -142,7 +142,8 @@ const finishInterruptedRollout = async (run: WorkflowStep): Promise<number> => {
   }
   const host = createCommandHost(run, reporting, spec, cluster.value, savedRun);
   const giveUpAt = systemClock.now() + POST_STEP_TIMEOUT_MS;
-  // The timeout ignores cancel signals, because finishing the rollout is the cleanup that a cancelled job needs.
+  // A cancel signal does not end the post step's timeout early, because finishing the rollout is the cleanup that a
+  // cancelled job needs.
   const finishResult = await Promise.race([
     finishInterruptedRun(host, createCommandAdapters(run, reporting, spec, cluster.value), savedRun, giveUpAt),
     systemClock.sleepUntil(giveUpAt, new AbortController().signal).then(() => ({ kind: 'timed-out' }) as const),

@@ -21,8 +21,9 @@ export interface ActionProcess {
 }
 
 /**
- * The main and post steps are one program, and only the script name distinguishes them. A flag saved by the main step
- * would be missing after an early cancel, and the post step would then start a release.
+ * True if the script is the action's post step. The main and post steps are one program, and only the script name
+ * distinguishes them. A flag saved by the main step would not be safe: after an early cancel it would be missing, and
+ * the post step would start a release.
  */
 const isPostStepScript = (script: string): boolean => basename(script) === 'post.js';
 
@@ -41,7 +42,7 @@ export const startActionProcess = (): ActionProcess => {
     environment,
     INPUTS.map(({ name }) => name),
   );
-  // Users also put the kubeconfig's contents into the KUBECONFIG variable.
+  // Some users put the kubeconfig's contents into the KUBECONFIG variable instead of a path, so it is masked too.
   const secrets = [
     ...listInputSecrets(inputs.values),
     ...listInputSecrets({ kubeconfig: environment['KUBECONFIG'] ?? '' }),

@@ -32,8 +32,8 @@ const readWithKeysFromWorkflow = ({ environment, context }: Invocation): readonl
 };
 
 /**
- * An undeclared input is an error only if it is known to be under the step's `with:`. Any other undeclared input is
- * ignored with a warning.
+ * Reads the step's inputs. An `INPUT_…` variable that the action does not declare is an error only if it is known to
+ * come from the step's `with:`. Otherwise it is ignored with a warning.
  */
 export const withActionInputs = (run: WorkflowStep): WorkflowStep => {
   const values = readActionInputs(INPUTS.map(({ name }) => name));
@@ -56,9 +56,9 @@ export const withActionInputs = (run: WorkflowStep): WorkflowStep => {
 };
 
 /**
- * Later steps of the job may have removed the manifest or changed the config file, but the post step must still finish
- * the rollout. If the configuration has become invalid, it is read as for `command: abort`, which needs the same
- * inputs.
+ * Reads the configuration for the post step, which must finish the rollout even if later steps of the job removed the
+ * manifest or changed the config file. If the configuration has become invalid, it is read as for `command: abort`,
+ * which needs the same inputs as the post step.
  */
 export const readConfigForPostStep = (run: Invocation): ConfigResult => {
   const config = loadConfiguration(run);

@@ -1,6 +1,8 @@
-// Pairs the readings of both versions by time. Prometheus scrapes each target at a different moment, so without
-// alignment an incident that hits both versions would show in one of them first. Each reading of the version under test
-// (the subject) is therefore paired with the other version's counts (the reference) over the same time range.
+// Aligns the request counts of canary and stable in time. Prometheus scrapes each target at a different moment, so
+// without alignment an incident that hits both versions would show in one of them first.
+//
+// A reading is one target's counts between two scrapes. Each reading of the version under test (the subject) is paired
+// with the counts of the other version (the reference) over the same time range.
 
 import type { OpenReading } from '../model/metric.ts';
 import {
@@ -29,11 +31,14 @@ export interface ReadingPair extends Pick<OpenReading, 'step' | 'warmth' | 'to'>
 }
 
 export interface AlignedReadings {
-  /** The final pairs, which were compared with every scrape target of the reference version. */
+  /**
+   * The paired counts that are final, because every scrape target of the reference version has been scraped for their
+   * time range.
+   */
   readonly settled: readonly ReadingPair[];
   /**
-   * The pairs that were compared only with the reference targets scraped so far. They detect a bad version without
-   * waiting for the remaining targets.
+   * The paired counts that include only those targets of the reference version that have been scraped so far. They let
+   * the analysis detect a bad version without waiting for the remaining targets.
    */
   readonly provisional: readonly ReadingPair[];
   readonly open: readonly OpenReading[];
@@ -52,7 +57,9 @@ interface AlignmentOptions {
 
 /** Scrapes that are at most this far apart count as simultaneous. */
 const SIMULTANEOUS_SCRAPE_MS: Ms = 500;
-/** Every live target is scraped within one scrape interval of any other, plus a margin. */
+/**
+ * The latest scrapes of any two live targets are at most this many scrape intervals apart: one interval, plus a margin.
+ */
 export const MAX_SCRAPE_INTERVALS_APART = 1.25;
 /** A failure rate counts as changed if two readings of a target differ by this many standard errors. */
 const RATE_CHANGE_STANDARD_ERRORS = 2;
@@ -69,8 +76,8 @@ const sumReadingCounts = (readings: readonly ReadingCounts[]): ReadingCounts => 
 });
 
 /**
- * Runs a two-sample test of proportions on consecutive readings. A target's first reading is compared with a period
- * without failures.
+ * True if a scrape target's failure rate differs significantly from its previous scrape interval, by a two-sample test
+ * of proportions. The target's first interval is compared with a period without failures.
  */
 const hasFailureRateChanged = (
   count: number,
@@ -87,8 +94,9 @@ const hasFailureRateChanged = (
 };
 
 /**
- * Returns the part of a reading that falls into a time range. Requests are prorated evenly. So are failures, unless
- * their rate has just changed: their timing within the reading is then unknown, so all of them may fall into the range.
+ * Returns the share of one scrape interval's counts that falls into a time range. Requests and failures are assumed to
+ * be spread evenly over the interval. If the failure rate has just changed, the timing of the failures is unknown, so
+ * as many as possible are placed in the range.
  */
 const prorateReading = (
   reading: ScrapeReading,
@@ -159,7 +167,10 @@ const groupByScrapeTarget = (readings: readonly ScrapeReading[]): readonly (read
 
 const getLastScrapeTime = (readings: readonly ScrapeReading[]): Ms => readings.at(-1)?.to ?? 0;
 
-/** Merges the pairs of the same second and step, so that pods that are scraped together are compared together. */
+/**
+ * Merges the paired counts that end in the same second of the same step, so that pods that are scraped together are
+ * compared together.
+ */
 const mergeSimultaneousPairs = (pairs: readonly ReadingPair[]): readonly ReadingPair[] =>
   [...Map.groupBy(pairs, ({ step, warmth, to }) => `${step} ${warmth} ${Math.round(to / 1000)}`).values()].flatMap(
     ([first, ...rest]) => {
@@ -200,8 +211,8 @@ export const alignReadingsByTime = (
       return parts.length === 0 ? null : sumReadingCounts(parts);
     };
     const sameRangeCounts = sumReferenceSince(from);
-    // A reference version without failures is not in an incident, so the scrape before the first reading can safely
-    // enlarge its sample.
+    // For the first scrape of the version under test, the reference version's sample is enlarged by one earlier scrape
+    // interval. This is only done if the reference has no failures, which shows that it is not in an incident.
     const hasLeadIn =
       from <= (subject[0]?.from ?? 0) && sameRangeCounts?.failures.every((count) => count === 0) === true;
     const referenceCounts = hasLeadIn ? sumReferenceSince(from - scrapeMs) : sameRangeCounts;

@@ -112,8 +112,8 @@ const replayTrial = (
 };
 
 /**
- * A cheap check before the full analysis. The evidence score is a mean of likelihood ratios, so it cannot reach a
- * threshold that none of them reaches.
+ * A cheap check that lets the backtest skip the full analysis. The evidence score is a mean of likelihood ratios, so it
+ * cannot reach a threshold unless one of those ratios does.
  */
 const canReachHoldThreshold = (
   replayStreams: readonly (readonly ReplayStream[])[],
@@ -217,9 +217,11 @@ interface FalsePositives {
 }
 
 /**
- * Tries each remedy for false positives on its own, and returns its mildest setting that is sufficient. Only the
- * simulated releases that were rolled back are replayed. With a higher threshold, a floor or a larger phi, a score that
- * stayed below the threshold cannot exceed it, because a power mean falls with its exponent.
+ * Tries each remedy for the backtest's false positives on its own: a higher rollback threshold, a `floor`, or a larger
+ * dispersion factor (phi). Returns the mildest setting of each that is sufficient.
+ *
+ * Only the simulated releases that were rolled back are replayed, because no remedy can push another release's score
+ * over the threshold. For phi, this holds because a power mean falls with its exponent.
  */
 const findFalsePositiveRemedies = ({
   grid,
@@ -265,7 +267,10 @@ const findFalsePositiveRemedies = ({
   );
 };
 
-/** Evaluates the candidates one at a time until one is sufficient, because each candidate needs a full replay. */
+/**
+ * Evaluates the candidates one at a time and stops at the first that is sufficient, because each needs a full replay of
+ * the backtest.
+ */
 const findFirstLazily = <T>(factories: readonly (() => T)[], isSufficient: (value: T) => boolean): readonly T[] => {
   for (const create of factories) {
     const value = create();
@@ -315,15 +320,15 @@ interface HistoryGrid {
   readonly pods: readonly string[];
   readonly cells: number;
   /**
-   * Each metric's counts, with one entry for its errors or for each latency bound. The metrics are in the same order as
-   * their histories.
+   * Each metric's counts by time slot. An error metric has one entry, and a latency metric has one for each histogram
+   * bound. The metrics are in the same order as in the backtest's input.
    */
   readonly metrics: readonly (readonly StreamGrid[])[];
 }
 
 interface StreamGrid {
   readonly bound: number | null;
-  /** The counts of each pod, in the order of the grid's pod names. */
+  /** The counts of each pod, in the same order as the pod names in `HistoryGrid.pods`. */
   readonly pods: readonly PodGrid[];
   readonly all: PodGrid;
 }

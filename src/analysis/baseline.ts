@@ -26,9 +26,10 @@ export const isBaselineStep = ({ plan, phase, traffic }: Rollout): boolean =>
   plan.target.selectors !== undefined && phase === 'progressing' && traffic.wanted.canary === 0;
 
 /**
- * With a selector switch, the version without users is not counted. Before the switch, the canary only gets probes and
- * smoke tests. After it, stable's series disappear if Prometheus scrapes through the Service, or hold the canary's data
- * if they are selected by Service name.
+ * True if a version has no users in a blue-green switch of the Service's selector, and so must not be counted. Before
+ * the switch that is the canary, which only gets probes and smoke tests. After the switch it is stable, whose series
+ * then disappear if Prometheus scrapes through the Service, or hold the canary's data if they are selected by Service
+ * name.
  */
 export const isVersionWithoutUsers = (rollout: Rollout, spec: MetricSpec, version: VersionRole): boolean =>
   usesStableBaseline(rollout, spec) &&
@@ -36,9 +37,11 @@ export const isVersionWithoutUsers = (rollout: Rollout, spec: MetricSpec, versio
   version === (isBaselineStep(rollout) ? 'canary' : 'stable');
 
 /**
- * Tests all of the canary's requests against stable's baseline, as two samples. The limit from
- * `computeFailureRatioUpperLimit` is too loose for one short step: with an allowance for bursts, 0 failures in 77
- * requests would tolerate an error rate of 47%.
+ * Compares all of the canary's requests with stable's counts from before the selector switch, in a two-sample test.
+ *
+ * Testing against an upper limit of stable's error rate (`computeFailureRatioUpperLimit`) would be too lenient, because
+ * stable was counted for only one short step. With an allowance for bursts, 0 failures in 77 requests would tolerate an
+ * error rate of 47%.
  */
 export const compareWithStableBaseline = (
   { evidence, total }: EvidenceStream,

@@ -15,13 +15,14 @@ import {
 } from './overdispersion-estimate.ts';
 
 /**
- * A histogram bound is informative if the share of requests above it lies between `least` and `most`. At most `count`
- * bounds are analysed.
+ * A histogram bound is useful for comparing latency if the share of requests above it lies between `minShare` and
+ * `maxShare`. At most `count` bounds are analysed.
  */
 const INFORMATIVE_BOUNDS = { minShare: 1e-4, maxShare: 0.25, count: 6 } as const;
 
 /**
- * The history counts as complete at this length: the 15 minutes that are queried, minus one slow scrape at each end.
+ * Stable's metric history counts as complete at this length: the 15 minutes that are queried, minus one scrape interval
+ * of up to a minute at each end.
  */
 const MIN_FULL_HISTORY_MS: Ms = 13 * 60_000;
 
@@ -58,15 +59,17 @@ export const calibrateMetric = (
 };
 
 /**
- * A sticky session lasts longer than the longest time block that is compared, so a block holds only part of one
- * client's failures.
+ * With sticky sessions, the estimated size of a failure burst is multiplied by this factor. A session lasts longer than
+ * the longest time block that the estimate uses, so one block holds only part of a client's failures.
  */
 const STICKY_SESSION_MARGIN = 2;
 
 /**
- * Estimates the dispersion factor (phi) for `sticky`, where all failures of one client hit one version. In stable's
- * history, those failures were spread over the pods, so comparing pods misses them. They show as variation over time
- * instead. The estimate during the rollout also compares pods, so a short history starts from an assumed burst size.
+ * Estimates the dispersion factor (phi) for sticky sessions, where all failures of one client hit one version.
+ *
+ * In stable's history, such a client's failures were spread over the pods. Comparing pods would miss them, so the
+ * variation over time is used too. The estimate that is learned during the rollout compares pods as well, so with a
+ * short history phi is at least `MAX_ASSUMED_BURST_SIZE`.
  */
 const estimateStickyDispersion = (
   phi: number,
@@ -126,11 +129,14 @@ const selectLatencyBounds = (
   return [...new Set([...userBounds, ...(informative.length > 0 ? informative : selectFallbackBound(counts))])];
 };
 
-/** This period covers two scrapes of a metrics provider that scrapes once a minute. */
+/**
+ * The newest part of stable's history, which shows whether a latency incident has ended. It covers two scrapes of a
+ * metrics provider that scrapes once a minute.
+ */
 const RECENT_HISTORY_MS: Ms = 2 * 60_000;
 /**
- * With this many requests, a bound that half of all requests exceed appears to be met by chance less than once in
- * 100,000 times.
+ * The number of recent requests that is needed to conclude that stable is fast again. If half of all requests still
+ * exceed the latency bound, this many appear fast by chance less than once in 100,000 times.
  */
 const MIN_RECENT_REQUESTS = 30;
 
@@ -190,7 +196,8 @@ const countSlowRequestsInHistory = (sample: HistogramSample, bound: number): Req
   sumRequestCounts(listPodIntervals(sample, bound));
 
 /**
- * Reads the cumulative counters since stable's pods started, which is all that a source without history can provide.
+ * Counts the requests slower than `bound` since stable's pods started. A metrics source without history can provide
+ * only these cumulative counters.
  */
 const countSlowRequestsSincePodStart = ({ buckets }: HistogramSample, bound: number): RequestCounts => {
   const countRequestsUpTo = (limit: number): number =>
@@ -203,8 +210,8 @@ const computeSlowRequestShare = ({ requests, failures }: RequestCounts): number 
   requests === 0 ? 0 : failures / requests;
 
 /**
- * Selects a latency bound if none is informative. If stable is faster than every bound, the lowest is used. If it is
- * slower than all of them, the highest is used.
+ * Selects a fallback latency bound, for when every histogram bound is exceeded too rarely or too often to be useful. If
+ * stable is faster than every bound, the lowest is used. If it is slower than all of them, the highest is used.
  */
 const selectFallbackBound = (counts: readonly BoundCounts[]): readonly number[] => {
   const nearest =
@@ -213,8 +220,9 @@ const selectFallbackBound = (counts: readonly BoundCounts[]): readonly number[] 
 };
 
 /**
- * Selects informative latency bounds in ascending order, skipping any that the same requests exceeded as the previous
- * one. If there are too many, the selection is spread over the whole range.
+ * Selects the latency bounds that a useful share of stable's requests exceeded, in ascending order. A bound is skipped
+ * if exactly the same requests exceeded the previous one. If too many bounds remain, the selection is spread over their
+ * whole range.
  */
 const selectInformativeBounds = (counts: readonly BoundCounts[]): readonly number[] => {
   const informative: BoundCounts[] = [];

@@ -31,13 +31,17 @@ interface ErrorSelection {
 }
 
 /**
- * The canary has lost successes if it has at most `part` of the expected number. It must also have significantly fewer
- * than if only the share `routed` of its traffic had reached it.
+ * Limits for concluding that the canary has lost successful requests. Its successes must be at most `part` of the
+ * expected number. They must also be significantly below `routed` times that number, in case only this share of its
+ * traffic reached it.
  */
 const LOST_SUCCESS_LIMITS = { all: { part: 0.1, routed: 0.4 }, route: { part: 0.25, routed: 0.7 } } as const;
 /** The log-likelihood ratios needed to conclude that successes are missing, or that errors grow with the weight. */
 const MIN_LOG_ODDS = { lost: Math.log(100), followsWeight: Math.log(10), newStatus: Math.log(1 / 5) } as const;
-/** The additional log-likelihood ratio that is needed if the canary gets more requests than its weight explains. */
+/**
+ * If the canary gets more requests than its weight explains, a bot may be causing its client errors. Blaming the new
+ * version then needs this additional log-likelihood ratio.
+ */
 const EXTRA_TRAFFIC_LOG_ODDS = Math.log(100);
 /** The number of client errors that a step is expected to have by chance if stable had none. */
 const STRAY_ERRORS_PER_STEP = 0.1;
@@ -77,9 +81,9 @@ const sumBy = <Item>(items: readonly Item[], getValue: (item: Item) => number): 
 const divideOrZero = (part: number, whole: number): number => (whole > 0 ? part / whole : 0);
 
 /**
- * Checks whether the canary has far fewer successes than expected. Over all routes, the expectation comes from the
- * weight. For one route, it comes from the canary's successes on other routes, so traffic that bypasses the router does
- * not distort it.
+ * Checks whether the canary has far fewer successful requests than expected. For all routes together, the expected
+ * number follows from the canary's weight. For a single route, it follows from the canary's successes on other routes,
+ * so that traffic that bypasses the router does not distort it.
  */
 const isCanaryLosingSuccesses = (
   steps: readonly StepResponses[],
@@ -114,7 +118,8 @@ interface StepErrors {
 const countStepErrors = ({ canary, stable, msByPod }: StepResponses, selection: ErrorSelection): StepErrors => {
   const [errors, stableErrors] = [countClientErrors(canary, selection), countClientErrors(stable, selection)];
   const users = sumOverRoutes(canary, REQUESTS_KEY) - errors;
-  // A sticky client stays on one pod, so the longest time of any single pod is used.
+  // A bot with a sticky session stays on one pod, so the step's duration is the longest time that any single pod was
+  // counted.
   const ms = Math.max(0, ...Object.values(msByPod));
   return {
     errors,
@@ -126,8 +131,8 @@ const countStepErrors = ({ canary, stable, msByPod }: StepResponses, selection: 
 };
 
 /**
- * Measures how badly the steps fit a bot that starts during step `start`, and keeps a constant rate until some time in
- * the last step.
+ * Measures how badly a bot would explain the canary's client errors in each step. The assumed bot starts during step
+ * `start`, and sends at a constant rate until some time in the last step.
  */
 const computeBotHypothesisMisfit = (stepErrors: readonly StepErrors[], start: number): number => {
   const estimateBotRate = (from: number, to: number): number => {
@@ -185,8 +190,8 @@ const doErrorsGrowWithWeight = (
 };
 
 /**
- * More requests than the weight explains suggest a bot. They do not prove one, because clients also retry and follow
- * redirects.
+ * True if the canary got more requests than its weight explains. This suggests a bot but does not prove one, because
+ * clients also retry and follow redirects.
  */
 const hasRequestsBeyondWeight = (steps: readonly StepResponses[], errors: number): boolean => {
   const expectedRequests = sumBy(steps, (step) => step.due);
@@ -195,9 +200,9 @@ const hasRequestsBeyondWeight = (steps: readonly StepResponses[], errors: number
 };
 
 /**
- * True if a status that stable never returns appears in three steps, while the canary's traffic has grown eightfold. A
- * router's counters show no more than this for one small broken route. To fit as well, a bot would have to start at
- * just the right time and rate.
+ * True if the canary returned a status that stable never returns in at least three steps, while its traffic grew
+ * eightfold. In a router's counters, this is the only sign of one broken low-traffic route. A bot would have to start
+ * at just the right time and rate to look the same.
  */
 const isPersistentNewStatus = (stepErrors: readonly StepErrors[]): boolean => {
   const rates = stepErrors.filter(({ ms }) => ms >= 30_000).map(({ users, ms }) => users / ms);

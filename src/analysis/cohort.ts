@@ -4,8 +4,9 @@ import { computeFailureRatio } from './evidence.ts';
 import { formatFailureRates } from './verdict-text.ts';
 
 /**
- * A cohort's requests are evaluated in blocks of this size, so that a failure in the last minute of an hour is not
- * diluted. If a fifth of the requests fail anyway, half of a block fails by chance twice in a million times.
+ * The requests of an A/B test's cohort are evaluated in blocks of this size, so that an hour of successes cannot hide
+ * failures in the last minute. Even at a normal error rate of 20%, half of a block fails by chance only twice in a
+ * million times.
  */
 const REQUESTS_PER_BLOCK = 50;
 
@@ -26,8 +27,8 @@ const startNextRequestBlock = (stream: EvidenceStream): EvidenceStream => ({
 });
 
 /**
- * A cohort differs from other users regardless of the version, so the metric fails only if most of the cohort's
- * requests fail.
+ * Analyses a metric while the canary serves an A/B test's cohort. A cohort behaves differently from other users
+ * whatever the version, so the metric fails only if most of the cohort's requests fail.
  */
 export const analyseCohort = (spec: MetricSpec | undefined, metric: MetricState): MetricState => {
   const { canary = null, stable = null } = metric.streams[0]?.pending ?? {};

@@ -35,8 +35,9 @@ export const withoutProvisionalEvidence = (metric: MetricState): MetricState =>
     : { ...metric, ...metric.recent.settled, recent: { ...metric.recent, settled: null } };
 
 /**
- * Prepares a metric state for saving. Provisional evidence becomes final. Readings that are still waiting for the
- * reference version become pending counts, and are compared with its next requests.
+ * Prepares a metric's state for saving, by dropping the recent scrapes that are kept for time alignment. Evidence from
+ * incomplete scrapes becomes final. Counts that still wait for a scrape of the reference version are saved as pending,
+ * and compared with that version's next requests.
  */
 export const withoutRecentReadings = ({ recent, ...metric }: MetricState): MetricState => {
   const { uncovered = [] } = recent ?? {};
@@ -52,8 +53,8 @@ export interface ScrapedReadings {
 }
 
 /**
- * Compares both versions' readings from one poll, and adds them to the evidence. `metric` must contain only final
- * evidence.
+ * Compares both versions' counts from one poll, and adds them to the evidence. The caller must first remove the
+ * previous poll's provisional evidence from `metric`, with `withoutProvisionalEvidence`.
  */
 export const compareVersionReadings = (
   rollout: Rollout,
@@ -232,8 +233,8 @@ const movePendingIntoEvidence = (
 };
 
 /**
- * A scrape between the two queries can make failures arrive before their requests. Those failures are counted when the
- * requests arrive.
+ * Requests and failures are queried separately, so a scrape between the two queries can make failures arrive before
+ * their requests. Those failures are carried over, and counted when the requests arrive.
  */
 const carryOverExcessFailures = (pending: RequestCounts | null): RequestCounts | null =>
   pending !== null && pending.failures > pending.requests
@@ -262,7 +263,10 @@ export const getEvidenceStepIndex = (rollout: Rollout, subject: VersionRole): nu
 // New pods are slow at first because of empty caches, lazy connections and JIT compilation. Routers do not count by
 // pod, so the warm-up applies to the whole version, and restarts whenever it gets more ready pods.
 
-/** After `started`, only a severe slowdown can fail the analysis. After `warm`, any relevant slowdown can. */
+/**
+ * How long new pods need to warm up. Once `started` has passed, only a severe slowdown can fail the analysis. Once
+ * `warm` has passed, any relevant slowdown can.
+ */
 const WARM_UP_MS = { started: 30_000, warm: 120_000 } as const;
 /** Each pod also needs this many requests to warm up, however long they take to arrive. */
 const WARM_UP_REQUESTS_PER_POD = 20;

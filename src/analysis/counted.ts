@@ -60,7 +60,7 @@ export const updateCounterMetric = (
 ): MetricUpdate => {
   const subject = getVersionUnderTest(rollout);
   // During a rollback, even the evidence from incomplete scrapes is kept, so that the report shows the numbers that
-  // caused it.
+  // caused the rollback.
   const baseState = rollout.phase === 'rolling-back' ? before : withoutProvisionalEvidence(before);
   // Evidence about the canary does not apply to the updated stable.
   const metric = before.subject === subject ? baseState : { ...withoutEvidence(before), subject };
@@ -110,8 +110,9 @@ const NO_REQUESTS = { arm: 'canary', kind: 'counters', requests: [], failures: [
 const NOT_SCRAPED = { readings: [], targets: 0, dropped: [] } as const;
 
 /**
- * A scrape that was stored just before a step began, but fetched afterwards, is analysed too. Mirrored requests and a
- * cohort's requests are not.
+ * Returns the time from which scrapes are analysed. That includes a scrape that was stored just before the current step
+ * began, but only fetched afterwards. It excludes the steps at weight 0, whose requests are mirrored or come from an
+ * A/B test's cohort.
  */
 const getAnalysisStartTime = (rollout: Rollout, since: Ms): Ms => {
   const first = getVersionUnderTest(rollout) === 'canary' ? rollout.steps.find(({ weight }) => weight > 0) : undefined;
@@ -209,9 +210,9 @@ const learnBurstSize = (
 };
 
 /**
- * Reports series that keep decreasing, and so are not counters. If stable had a history, pre-flight has already
- * rejected or allowed them. The check stops at promotion, because a sum over stable's pods drops each time a pod is
- * replaced.
+ * Describes the problem if a metric's series keep decreasing, and so are not counters. Returns null if stable had a
+ * metric history, because the pre-flight checks have then already rejected or allowed the series. The check also stops
+ * at promotion, because a sum over stable's pods drops each time a pod is replaced.
  */
 const describeFallingCounters = (
   { phase, plan }: Rollout,
@@ -291,8 +292,9 @@ const mergeFailuresByPod = (
 };
 
 /**
- * A resumed rollout counts from its last sample, so that no request is counted twice. While the step's weight still
- * applies, none is skipped either, whichever stage runs first.
+ * Returns the time from which requests are counted. A resumed rollout never starts before its last sample, so that no
+ * request is counted twice. If the step's weight is still in place, it continues exactly from that sample, so that no
+ * request is skipped, whichever stage it resumes in.
  */
 const getCountingStartTime = (rollout: Rollout, { cursors, sampledAt }: MetricState): Ms => {
   const isResumed = Object.keys(cursors).length === 0 && sampledAt !== null;
@@ -322,8 +324,9 @@ const computeMeanCoveredMs = (verifiedReadings: readonly ScrapeReading[], pods: 
 };
 
 /**
- * The observed traffic share needs both versions counted over the same time. If one version's counts have a gap, the
- * pending requests wait until it closes, or are discarded if it never will.
+ * Adds the pending requests to the canary's observed traffic share, which needs both versions counted over the same
+ * time. If one version's counts have a gap, the requests stay pending until the gap closes, or are discarded if it
+ * never will.
  */
 const updateObservedTrafficShare = (metric: MetricState, gaps: readonly CountingGap[]): MetricState => {
   const { share, shareScrapes, shareMs, unshared } = metric;
@@ -339,7 +342,10 @@ const updateObservedTrafficShare = (metric: MetricState, gaps: readonly Counting
   };
 };
 
-/** Pods are scraped at different moments, so scrapes are counted per pod and not by distinct timestamps. */
+/**
+ * Records one version's requests and scrapes, from which the observed traffic share is computed. Pods are scraped at
+ * different moments, so scrapes are counted per pod and not by distinct timestamps.
+ */
 const recordRequestsForTrafficShare = (
   { unshared, quietScrapes }: MetricState,
   version: VersionRole,
@@ -362,9 +368,9 @@ const recordRequestsForTrafficShare = (
 };
 
 /**
- * Returns the time from which counts are evidence, for a provider that reports in time buckets. Its counts can arrive
- * several steps late, so this is not the start of the current step. A bucket is skipped entirely if it may contain
- * mirrored requests, a cohort or stable's old version.
+ * Returns the time from which counts are analysed, for a metrics provider that reports in time buckets. This is not the
+ * start of the current step, because the provider's counts can arrive several steps late. A bucket is skipped entirely
+ * if it may contain mirrored requests, requests of an A/B test's cohort, or requests to stable's old version.
  */
 export const getDelayedProviderEvidenceStart = (rollout: Rollout, provider: TimeBuckets): Ms => {
   const { steps, stage } = rollout;
@@ -397,7 +403,10 @@ const buildDelayedProviderOptions = (
 
 // Most services have too little traffic to reach `min-requests` in their first steps.
 
-/** Without this margin, a step that expects exactly `min-requests` would miss it half of the time. */
+/**
+ * A step only waits for `min-requests` if it expects this multiple of them. A step that expects exactly `min-requests`
+ * would fall short half of the time.
+ */
 const MIN_REQUESTS_MARGIN = 1.25;
 
 /**

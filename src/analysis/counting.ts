@@ -45,8 +45,8 @@ export interface PollCounts {
   /** The routes that are counted under their own name. */
   readonly routes: readonly string[];
   /**
-   * This poll's requests and failures, which for a latency are those at its first bound. `step` has only the readings
-   * since the step began, and `all` has every reading.
+   * This poll's requests and failures. For a latency metric, failures are the requests slower than its first bound.
+   * `step` counts only the scrapes since the step began, and `all` counts every scrape.
    */
   readonly step: RequestCounts;
   readonly all: RequestCounts;
@@ -68,8 +68,8 @@ export interface CountingOptions {
   /** The time at which the step's totals start. A series that was not read before is also counted from here. */
   readonly since: Ms;
   /**
-   * The start of the step's totals for a metrics provider with time buckets. Its data from before `since` does not
-   * belong to this rollout.
+   * The time from which requests count towards the current step, for a metrics provider with time buckets. For such a
+   * provider, `since` only excludes the data that does not belong to this rollout.
    */
   readonly stepSince?: Ms;
   readonly scrapeMs: Ms;
@@ -120,8 +120,8 @@ export const countVersionRequests = (
   const { readings, cursors } = withoutProbeRequests(userTraffic.readings, userTraffic.cursors, options);
   const totalCounts = sumReadings(readings);
   const scrapes = listLatestScrapeTimes(groups[0]?.series ?? [], options);
-  // The canary's pods were created by this rollout, so failures before their first scrape also count as harm, unless
-  // they may come from `load`.
+  // The canary's pods were created by this rollout, so failures before their first scrape also count as failed user
+  // requests. They are left out if they may be generated requests from `load`.
   const [started = 0, failed = 0] = extracted.sides.map((group) => group.started);
   const firstScrapeCounts = { requests: started, failures: sample.kind === 'counters' ? failed : 0 };
   return {
@@ -199,8 +199,9 @@ const classifyCounterDecreases = (
 };
 
 /**
- * Returns the last scrape time of each live pod. A metrics provider still returns series of deleted pods. Those of a
- * recent release of the same version even have the canary's name prefix, because the pod template hash is the same.
+ * Returns the last scrape time of each live pod, leaving out deleted pods whose series the metrics provider still
+ * returns. Names cannot tell them apart: pods of a recent release of the same version have the same pod template hash,
+ * and so the canary's name prefix.
  */
 const listLatestScrapeTimes = (
   series: readonly Series[],
@@ -250,8 +251,8 @@ const shouldAnalyseReading = (reading: ScrapeReading, cursors: Cursors, options:
   !isInIgnoreFirstPeriod(reading, cursors, options) && !mayReadingIncludeOldVersion(reading, cursors, options);
 
 /**
- * Counts the canary pods that were scraped more than once. Pods that start for the next step are ready before they can
- * show a failure.
+ * Counts the canary pods that were scraped more than once. Counting ready pods would be too high, because a pod that
+ * starts for the next step is ready before its metrics can show a failure.
  */
 export const countObservedCanaryPods = ({ cursors }: MetricState): number => {
   const listCursorTimes = (scope: string): readonly Ms[] =>
@@ -340,8 +341,9 @@ const recordContainerInstanceAfterReset = (
 };
 
 /**
- * Records which container instance each pod's counters belong to, so that a later restart can be detected. The record
- * follows the newest instance until the pod is first counted, and then stays fixed.
+ * Records which container instance each pod's counters belong to, so that a later restart can be detected. Until a
+ * pod's counters are first read, each poll overwrites its entry with the newest instance. After that, this function
+ * leaves the entry alone.
  */
 export const recordObservedContainerInstances = (
   metric: MetricState,
@@ -373,7 +375,8 @@ interface SeriesGroup {
 }
 
 /**
- * Groups a sample's series by role, with the request counters first. The id of a histogram bucket becomes `BOUND ID`.
+ * Groups a sample's series into requests, failures, histogram buckets and latency sums, with the requests first. The id
+ * of each bucket series is prefixed with its bound and a space.
  */
 const groupSeriesByRole = (sample: CounterSample): readonly SeriesGroup[] => {
   if (sample.kind === 'counters')
@@ -494,7 +497,8 @@ const toReadings = (
         failures: options.bounds.map(() => 0),
         counts: {},
       };
-      // A series that has just appeared has no earlier scrape of its own.
+      // A series that has just appeared has no earlier scrape of its own, so the reading starts at the latest start
+      // among the target's series.
       draft.from = Math.max(draft.from, from);
       drafts.set(buildScrapeKey(increment), draft);
       const labels = labelsById.get(id) ?? readRouteAndStatus(id, options.signals, namedRoutes);
@@ -520,8 +524,8 @@ const toReadings = (
 };
 
 /**
- * The time of stable's update. Its series may still count the old version until `to`, and a pod that appears after
- * `from` runs the new version.
+ * The period in which stable's pods are updated. Stable's series may still count requests to the old version until
+ * `to`. A pod that appears after `from` runs the new version.
  */
 interface StableUpdateWindow {
   readonly from: Ms;
@@ -529,14 +533,16 @@ interface StableUpdateWindow {
 }
 
 /**
- * The first scrape after stable's update also contains the old version's last requests, which are failures if the
- * release is a fix. Returns null if the series can only count one version.
+ * Returns the period in which stable's series may mix the old and the new version, or null if they cannot. The first
+ * scrape after stable's update still contains the old version's last requests. If the release is a fix, their failures
+ * would be blamed on the new version.
  */
 export const findStableUpdateWindow = (rollout: Rollout, arm: VersionRole): StableUpdateWindow | null => {
   const { committedAt, stage, plan } = rollout;
   if (arm !== 'stable' || committedAt === null || getVersionUnderTest(rollout) !== 'stable') return null;
   if (hasStageFlag(stage, 'awaitsUserDeploy')) return { from: committedAt, to: Number.POSITIVE_INFINITY };
-  // The `return-some` stage lasts two scrapes. Without a router, that stage does not exist.
+  // Only the first stage after stable's update can see the old version's requests. That is `return-some`, which lasts
+  // two scrapes. Without a router that stage does not exist, so the current stage is taken to be the first.
   const isFirstStageAfterUpdate =
     hasStageFlag(stage, 'isFirstTrafficReturn') || !plan.abilities.allTraffic || plan.target.selectors !== undefined;
   return isFirstStageAfterUpdate ? { from: committedAt, to: stage.since } : null;

@@ -16,20 +16,21 @@ export const applyLatestDispersionEstimate = (stream: EvidenceStream, calibratio
 };
 
 /**
- * The share of failed requests that counts as severe. After a single burst, further requests dilute the ratio below it,
- * but a failing version stays above.
+ * A version's failures count as severe from this failure ratio on. After a single burst, further requests dilute the
+ * ratio below this value, but a version that keeps failing stays above it.
  */
 const MIN_SEVERE_FAILURE_RATIO = 0.1;
 /**
- * A severe failure ratio is also at least this multiple of stable's. A quarter of stable's requests may exceed a
- * latency bound, so even a canary that is always slow reaches only four times that.
+ * To count as severe, a failure ratio must also be this multiple of stable's. The multiple is low because up to a
+ * quarter of stable's requests may exceed a latency bound, and then even a canary that is always slow reaches only four
+ * times stable's ratio.
  */
 const MIN_SEVERE_RATE_MULTIPLE = 3;
 
 /**
- * Returns the evidence without the assumed burst size, if that assumption alone excuses a severe failure ratio of at
- * least three times the reference's. Returns null otherwise. Only further requests can confirm the assumption, so a
- * step must not pass on it.
+ * Until the size of failure bursts is known, an assumed size weakens the evidence. This returns the evidence without
+ * that allowance if the failure ratio is severe, at three times the reference version's or more, and null otherwise.
+ * Only further requests can confirm the assumed size, so a step must not pass because of it alone.
  */
 export const findEvidenceWithoutBurstAllowance = (
   { clumps, evidence }: EvidenceStream,
@@ -39,8 +40,8 @@ export const findEvidenceWithoutBurstAllowance = (
   const ratio = subject.failures / Math.max(1, subject.requests);
   const isSevere =
     ratio >= MIN_SEVERE_FAILURE_RATIO && reference.failures <= (ratio / MIN_SEVERE_RATE_MULTIPLE) * reference.requests;
-  // Failures that a single burst explains do not hold the weight. At 10 requests/s, that would hold 4 of 100 good
-  // releases (test/bench/judgement, G5).
+  // Failures that a single burst explains do not hold the weight. At 10 requests/s, holding for them would delay 4 of
+  // 100 good releases (test/bench/judgement, G5).
   return clumps !== undefined && isSevere && subject.failures > MAX_ASSUMED_BURST_SIZE
     ? rescaleEvidence(evidence, clumps.phi / calibration.phi)
     : null;

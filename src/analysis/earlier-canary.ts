@@ -22,9 +22,9 @@ interface ScrapeContext {
 }
 
 /**
- * Removes the points that a series had before the router deleted it, and forgets that they were read. The rollout then
- * sees the same series as a first release does. A series that kept counting is unchanged, and is counted from its last
- * old point.
+ * Removes the points that an earlier canary left in a series that the router has since deleted, and forgets that they
+ * were read. The rollout then sees the series as if no canary had existed before. A series that the router kept is
+ * unchanged, and is counted from its last point before this rollout.
  */
 export const excludeEarlierCanarySamples = (
   { plan, steps, traffic }: Rollout,
@@ -73,7 +73,7 @@ const findDeletedSeriesEnd = (
 ): Ms | null => {
   const atStart = points.findLast(([at]) => at <= start);
   if (atStart === undefined) return null;
-  // Traefik exports a deleted series once more, and that scrape may come just after the start.
+  // Traefik exports a deleted series for one more scrape, and that scrape may come just after the rollout's start.
   const repeated = points.find(
     ([at, value]) => at > start && at - atStart[0] <= MAX_SCRAPE_GAP_INTERVALS * scrapeMs && value === atStart[1],
   );
@@ -85,8 +85,9 @@ const findDeletedSeriesEnd = (
   const wasAbsent =
     next[0] - lastAt > MAX_SCRAPE_GAP_INTERVALS * scrapeMs &&
     wasPodScrapedBetween(scraped, pod, lastAt + scrapeMs / 2, next[0] - scrapeMs / 2);
-  // An IngressRoute renames stable's series while a canary exists, so they are deleted too. Stable needs stronger proof
-  // of a deletion: its counters can be days old, and counting one from 0 by mistake would distort the comparison.
+  // With a Traefik IngressRoute, stable's series get another name while a canary exists, so they can be deleted too.
+  // Stable needs stronger proof of a deletion than the canary: its counters can be days old, and counting one from 0 by
+  // mistake would distort the comparison.
   const wasDeleted = arm === 'canary' ? hasFallen || wasAbsent : hasFallen && wasAbsent;
   return wasDeleted ? lastAt : null;
 };

@@ -9,8 +9,8 @@ export interface EvidenceObservation {
   readonly subject: RequestCounts;
   readonly reference: RequestCounts;
   /**
-   * The upper limit of the reference version's failure ratio, derived from its earlier counts. Null unless the plan
-   * sends it no traffic.
+   * The upper limit of the reference version's failure ratio, derived from its earlier counts. Set only while the plan
+   * sends that version no traffic, and null otherwise.
    */
   readonly frozen: number | null;
 }
@@ -35,8 +35,8 @@ export interface EvidenceSettings {
 const ALTERNATIVE_RATIOS = [1.5, 2, 3, 5, 10, 30, 100, 1000] as const;
 const PRIOR_WEIGHTS = [0.2, 0.22, 0.2, 0.14, 0.1, 0.06, 0.05, 0.03] as const;
 /**
- * The weight of the test that runs from the first step. The rest goes to the tests of later steps, which detect faults
- * that begin late.
+ * The share of the evidence score that comes from the test over all steps. The rest is divided among tests that start
+ * at each later step, which detect faults that begin late.
  */
 const FIRST_STEP_WEIGHT = 0.7;
 const CEILING_TEST_WEIGHT = 0.1;
@@ -91,7 +91,8 @@ export const updateEvidence = (
     observation.frozen === null
       ? computeTwoSampleLogRatios(subject, reference, settings)
       : computeLogRatiosAgainstPastRate(subject, observation.frozen, settings);
-  // The limit is recomputed with phi = 1, because `observation.frozen` allows for bursts and the backstop must not.
+  // The check for obvious failures (backstop.ts) must not allow for bursts of failures, but `observation.frozen` does.
+  // The reference version's limit is therefore recomputed with a burst size (phi) of 1.
   const difference =
     observation.frozen === null
       ? compareErrorRates(subject, reference)
@@ -124,8 +125,8 @@ export const updateEvidence = (
 };
 
 /**
- * Starts a separate test for a step that is seen for the first time. Steps beyond the plan get none, because they have
- * no weight in the mixture.
+ * Starts a separate sequential test when a step is seen for the first time. A step beyond the planned number gets no
+ * test, because that test would have no weight in the evidence score.
  */
 const startTestForNewStep = ({ starts }: Evidence, step: number, { steps }: EvidenceSettings): Evidence['starts'] =>
   starts.some((start) => start.step === step) || starts.length >= Math.max(1, steps)
@@ -174,12 +175,15 @@ const computeLogRatiosAgainstPastRate = (
   { tolerance, phi }: EvidenceSettings,
 ): readonly number[] => computeOneSampleLogRatios(subject, tolerance * referenceLimit, phi);
 
-/** A smaller limit is raised to this value, because with a limit of 0 a single failure would be infinite evidence. */
+/**
+ * A smaller limit on the failure ratio is raised to this value, because with a limit of 0 a single failure would be
+ * infinite evidence.
+ */
 const MIN_FAILURE_RATIO_LIMIT = 1e-9;
 
 /**
- * Tests one version's failure ratio against a fixed limit. The alternative ratios stay below 1, and a limit of 1 can
- * never be exceeded.
+ * Computes the log-likelihood ratios for one version's failure ratio being above a fixed limit. The failure ratio of
+ * each alternative hypothesis is kept below 100%. A limit of 100% can never be exceeded, so it yields no evidence.
  */
 const computeOneSampleLogRatios = (
   { requests, failures }: RequestCounts,
@@ -215,8 +219,8 @@ const mixLikelihoodRatios = (logs: readonly number[]): number =>
   PRIOR_WEIGHTS.reduce((sum, weight, index) => sum + weight * Math.exp(logs[index] ?? 0), 0);
 
 /**
- * Combines the tests that start at each step, with weights that are fixed in advance. A test that has not started yet
- * counts as 1.
+ * Combines the sequential tests that start at each step into one evidence score, with weights that are fixed in
+ * advance. A test that has not started yet counts as the neutral score 1.
  */
 const combinePerStepScores = (starts: readonly (readonly number[])[], steps: number): number => {
   const plannedStarts = starts.slice(0, Math.max(1, steps));
@@ -263,15 +267,17 @@ export const computeEvidenceScore = (evidence: Evidence, { steps, ceiling, floor
 };
 
 /**
- * Computes the evidence score for a version exceeding the `ceiling`, or 1 without a ceiling. `steps` is the plan's step
- * count, because the version may only exceed it in a later step.
+ * Computes the evidence score that a version's failure ratio exceeds the user's `ceiling`. Returns 1 if no ceiling is
+ * set. A separate test starts at each of the plan's `steps`, because the version may only exceed the ceiling in a later
+ * step.
  */
 export const computeCeilingScore = ({ ceiling }: Evidence, version: 'subject' | 'reference', steps = 1): number =>
   Math.min(combinePerStepScores(splitLogRatiosByStep(ceiling[version]), steps), MAX_EVIDENCE_SCORE);
 
 /**
- * Finds the step whose test contributes the most evidence, against the reference version or the ceiling. A later step
- * is also chosen if nothing failed before it. Returns null before the first observation.
+ * Finds the step since which the evidence is strongest that the version under test is worse than the reference version,
+ * or exceeds the ceiling. If the first failure came in a later step, that step is returned instead. Returns null before
+ * the first observation.
  */
 export const findStepWithStrongestEvidence = (
   evidence: Evidence,
@@ -307,7 +313,10 @@ export const findRiskRatioUpperBound = ({ safe }: Evidence): number | null => {
 export const computeZeroFailureUpperBound = ({ subject }: Evidence, phi = 1): number =>
   Math.min(1, (phi * Math.log(CONFIDENCE_95_ODDS)) / subject.requests);
 
-/** The upper limit of a reference version without traffic holds with a confidence of 1 - 0.003. */
+/**
+ * While the reference version has no traffic, an upper limit of its failure ratio is used in its place. This
+ * log-likelihood ratio gives that limit a confidence of 99.7% (1 - 0.003).
+ */
 const UPPER_LIMIT_LOG_ODDS = Math.log(1 / 0.003);
 const BISECTION_STEPS = 60;
 

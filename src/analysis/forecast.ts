@@ -75,8 +75,8 @@ const buildForecastSchedule = (plan: Plan): ForecastSchedule => ({
 });
 
 /**
- * If one provider reports late, in time buckets, its timing is assumed for all metrics, so that the forecast never
- * promises too much.
+ * If one metrics provider reports late and in time buckets, the forecast assumes that timing for all metrics, so that
+ * it never promises a faster detection than the rollout can deliver.
  */
 const getProviderTimingOverrides = (plan: Plan): Partial<ForecastSchedule> => {
   const provider = findAwaitedMetricsProvider({
@@ -275,21 +275,22 @@ export interface ForecastSchedule {
 
 const REGRESSION_SIZES: readonly RegressionFactor[] = [1.3, 1.5, 2, 3, 5, 10, 'all'];
 
-/** Nine of ten releases have a failure count that is less than this many standard deviations below the mean. */
+/** In nine of ten releases, the failure count stays above its mean minus this many standard deviations. */
 const Z_SCORE_90_PERCENT = 1.28;
 const RESOLUTION_MS: Ms = 100;
 
 /**
  * Estimates when regressions that start in step `first` are detected, up to the end of step `last`.
  *
- * The expected counts of both versions, as fractions, are passed to the real analysis, so each log-likelihood ratio
- * grows by its expected drift. With R requests per second, a canary share w and stable's failure ratio p, the canary
- * has k = R w p r failures and stable has m = R (1-w) p. Hypothesis j then gains [k ln(r_j) + (k+m) (ln(d w + 1-w) -
- * ln(d r_j w + 1-w))] / phi.
+ * The real analysis is run on both versions' expected counts, which may be fractional. Let R be the requests per
+ * second, w the canary's share, p stable's failure ratio, r the size of the regression and d the tolerance. Each
+ * second, the canary has k = R w p r failures and stable has m = R (1-w) p. The log-likelihood ratio of the alternative
+ * r_j then gains [k ln(r_j) + (k+m) (ln(d w + 1-w) - ln(d r_j w + 1-w))] / phi.
  *
- * When the mixture reaches the threshold with three failures, half of real releases have done so too. The sum of
- * exponentials is convex in time, so it crosses the threshold once, and bisection finds that time. For 90% power, the
- * canary's failures are lowered by 1.28 standard deviations, each sqrt(phi k (1-p)).
+ * By the time this expected evidence score reaches the threshold with at least three failures, half of real releases
+ * have reached it too. The score is a sum of exponentials and so convex in time: it crosses the threshold once, and
+ * bisection finds that time. To check for 90% power, the canary's failures are lowered by 1.28 standard deviations,
+ * each sqrt(phi k (1-p)).
  */
 export const estimateDetectionTimes = (
   profile: TrafficProfile,

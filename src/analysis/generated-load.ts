@@ -26,8 +26,8 @@ interface GeneratedLoadOptions {
 }
 
 /**
- * The allowance for timing differences. A pod counts a request before its response reaches the runner, and their clocks
- * differ.
+ * The allowance for timing differences when generated requests are matched to scrapes. A pod counts a request before
+ * its response reaches the runner, and the two clocks differ.
  */
 const CLOCK_SKEW_MS: Ms = 500;
 /** This many generated requests are enough to show whether a counter includes them. */
@@ -35,14 +35,14 @@ const MIN_REQUESTS_TO_DETECT_COUNTING = 10;
 const IS_LOAD_COUNTED_KEY = 'load|counted';
 
 /**
- * Bookkeeping for generated requests that is kept in memory between polls. It shares the map of last processed points,
- * which is not saved.
+ * Records which generated requests have been subtracted from the counters. The entries last from poll to poll, but are
+ * not saved with the rollout's state. They are stored in the same map as each series' last processed point.
  */
 type PollMemory = Record<string, Cursors[string]>;
 
 /**
- * A selector or an app may exclude the paths that `load` requests. A new canary pod reveals this, because its counters
- * stay below the number of requests sent to it.
+ * Detects whether the metric counts the requests that `load` generates, because a selector or the app may exclude their
+ * paths. If they are excluded, a new canary pod's counters stay below the number of requests sent to it.
  */
 const detectWhetherLoadIsCounted = (memory: PollMemory, { arm, generated, series }: GeneratedLoadOptions): void => {
   if (arm !== 'canary' || memory[IS_LOAD_COUNTED_KEY] !== undefined) return;
@@ -101,7 +101,8 @@ const subtractLoadFromCounters = (
 };
 
 /**
- * The latency that the pod measured for generated requests is unknown, so every histogram bucket loses the same share.
+ * Subtracts generated requests from a latency histogram. The latency that the pod measured for them is unknown, so
+ * every bucket loses the same share.
  */
 const subtractLoadFromHistogram = (reading: ScrapeReading, maxRequests: number, route: string): ScrapeReading => {
   const routeRequests = reading.counts[toRouteCountKey(REQUESTS_KEY, route)] ?? 0;

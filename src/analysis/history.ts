@@ -59,7 +59,10 @@ const listSignedSeries = (sample: Sample, bound: number | null): readonly Signed
   ];
 };
 
-/** The series of one pod share almost the same scrape times, so the series with the most points defines them. */
+/**
+ * Sums one pod's series into requests and failures per scrape. The series have almost the same timestamps, so the
+ * request series with the most points defines the scrape times.
+ */
 const sumSeriesPerScrape = (pod: string, podSeries: readonly SignedSeries[]): readonly PodInterval[] => {
   const scrapes = podSeries.reduce<Series['points']>(
     (longest, { total, series }) =>

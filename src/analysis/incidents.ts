@@ -8,8 +8,9 @@ import type { PodInterval } from './history.ts';
 
 const MIN_BLOCK_MS: Ms = 30_000;
 /**
- * At most this many outliers are removed as incidents. More frequent ones are the service's usual bursts, and the
- * remaining ones show their size.
+ * At most this many periods with an unusual error rate are removed from stable's history as incidents. If there are
+ * more, they are the service's usual bursts, and the rest must stay in the history so that the burst size can be
+ * estimated.
  */
 const MAX_INCIDENTS = 3;
 /**
@@ -17,7 +18,10 @@ const MAX_INCIDENTS = 3;
  * flapping outage.
  */
 const MIN_SEVERE_DIFFERENCE = 0.1;
-/** A less severe outlier must differ from its expected failures by at least this share of them. */
+/**
+ * A time block that is not a severe outlier only counts as an incident if its failures differ from the expected number
+ * by more than this share.
+ */
 const MIN_RELATIVE_DIFFERENCE = 0.5;
 /**
  * An outlier must deviate by this many failures plus `MIN_STANDARD_DEVIATIONS` standard deviations, so that a few small
@@ -59,8 +63,8 @@ export const withoutIncidents = (intervals: readonly PodInterval[], scrapeMs: Ms
 };
 
 /**
- * If an incident fills most of the history, the healthy period is the outlier. Removing that period also leaves a
- * steady error rate.
+ * Finds the periods whose error rate is far from the median. If an incident fills most of the history, the healthy
+ * period is found instead. That does no harm, because removing it also leaves a steady error rate.
  */
 const findOutlierEpisodes = (blocks: ReadonlyMap<number, RequestCounts>): Episode[] => {
   const rates = [...blocks.values()].map(computeFailureRatio).sort((a, b) => a - b);

@@ -38,8 +38,8 @@ export interface IncrementOptions {
    */
   readonly isNew?: (series: Series) => boolean;
   /**
-   * If set, the first point of a new series counts as an increment of requests after this time. Otherwise it is added
-   * to `started`.
+   * If set, the first value of a new series is counted as requests that arrived after this time. If unset, that value
+   * is only added to `ExtractedIncrements.started`.
    */
   readonly firstSince?: Ms | undefined;
 }
@@ -53,7 +53,10 @@ export type CounterDecreasesByPod = ReadonlyMap<string, CounterDecrease>;
 
 export interface ExtractedIncrements {
   readonly increments: readonly Increment[];
-  /** The sum of the first values of new series, where those do not count as increments. */
+  /**
+   * The sum of the first values of series that began in this rollout, unless those values were already counted as
+   * increments.
+   */
   readonly started: number;
   readonly cursors: Cursors;
 }
@@ -63,8 +66,10 @@ export interface ExtractedIncrements {
  * extrapolate.
  *
  * A pod's first point is only a starting value, unless `firstSince` is set. A series that appears on a known pod, such
- * as its first 500, started at zero. If a pod's counters decreased, `falls` decides whether they count from zero, only
- * above their previous maximum, or not until the cause is known.
+ * as the series for its first HTTP 500, is counted from zero.
+ *
+ * If a pod's counters decreased, `falls` holds the cause. Depending on it, they are counted from zero, only above their
+ * previous maximum, or not at all until the cause is known.
  */
 export const extractCounterIncrements = (
   cursors: Cursors,
@@ -112,14 +117,14 @@ interface CounterProgress {
 }
 
 /**
- * A counter that stays low for this long is not a lagging Prometheus replica. Something in the pod, or in a sum over
- * pods, has restarted.
+ * If a counter stays below its previous maximum for this long, the cause is not a lagging Prometheus replica. A process
+ * in the pod has restarted, or one of the pods in a sum over pods.
  */
 const MAX_LAGGING_MS: Ms = 60_000;
 
 /**
- * Two Prometheus replicas with different clocks can report the same counter as rising and falling. Only lasting
- * increases count, so that the same rise is not counted repeatedly. A value above a later one is not lasting.
+ * Counts only those increases of a counter that no later point takes back. Two Prometheus replicas with different
+ * clocks can report the same counter as rising and falling, and the same rise would otherwise be counted repeatedly.
  */
 const countMonotonicIncreases = (
   from: Point,
@@ -222,14 +227,15 @@ export const findCounterDrops = (
 };
 
 /**
- * A counter must stay low for this many points to prove a restart. With two Prometheus replicas, each response only
- * rises, or else their points alternate within it.
+ * A counter must stay below its earlier value for this many points in one query result to prove a restart. Two
+ * Prometheus replicas cannot cause that pattern: a result either comes from one replica and only rises, or alternates
+ * between their points.
  */
 const MIN_LOW_POINTS_FOR_RESTART = 3;
 
 /**
- * Finds the point at which a counter restarted, if one query result proves that and reaches back to the last processed
- * value. Returns null otherwise.
+ * Returns the point at which a counter restarted, or null if the query result does not prove a restart. The result must
+ * show the drop, stay low afterwards, and reach back to the last value that was already processed.
  */
 const findCounterRestartPoint = (points: Series['points'], cursor: Point | undefined): Point | null => {
   const index = points.findLastIndex(([, value], at) => value < (points[at - 1]?.[1] ?? 0));
@@ -303,8 +309,9 @@ const listUnprocessedPoints = (
 };
 
 /**
- * A new series on a known pod started at zero, whereas on a new pod its start is unknown. Two targets in one pod are
- * scraped at different moments, so a series must appear clearly more than one scrape interval later to be new.
+ * Returns a starting point of zero for a series that appears on a pod that was already being scraped. On a new pod, the
+ * starting value is unknown. The series must appear more than 1.5 scrape intervals after the pod did, because two
+ * targets in one pod are scraped at different moments.
  */
 const inferZeroPointOnKnownPod = (
   first: readonly [Ms, number],

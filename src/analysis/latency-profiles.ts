@@ -19,14 +19,16 @@ import type { Ms } from '../util/units.ts';
 import type { ReadingPair } from './alignment.ts';
 
 /**
- * The keys of a latency profile from which each route's variance is computed. A profile also has each route's request
- * count and latency sum, and `>BOUND` counts over all routes. The reference version's values are scaled to the same
- * request count, and their keys come from `toReferenceKey`.
+ * The keys under which a latency profile stores the sums for each route's variance.
+ *
+ * A profile also holds each route's request count and latency sum, and the number of requests above each bound over all
+ * routes (`>BOUND`). The reference version's values are scaled to the request count of the version under test, and
+ * stored under the keys from `toReferenceKey`.
  */
 export const VARIANCE_KEYS = { sum: 'middles', squares: 'squares' } as const;
 /**
- * The key for the sum of (subject's requests)² / (reference's requests), which measures the uncertainty of the
- * reference version's mean latency.
+ * The key under which a latency profile stores the sum of n² / m, where n is the requests of the version under test and
+ * m those of the reference version. The sum measures how uncertain the reference version's mean latency is.
  */
 export const REFERENCE_VARIANCE_WEIGHT_KEY = 'inexact';
 export const toReferenceKey = (countName: string): string => `reference:${countName}`;
@@ -34,8 +36,8 @@ export const toReferenceKey = (countName: string): string => `reference:${countN
 /** After this time, the requests in the `recent` latency profile have half their weight. */
 const HALF_LIFE_MS: Ms = 15_000;
 /**
- * If the reference version has fewer requests on a route in the same time range, its counts from the whole rollout are
- * used instead.
+ * The reference version needs this many requests on a route in the compared time range. With fewer, its counts for that
+ * route from the whole rollout are used instead.
  */
 const MIN_ROUTE_REQUESTS = 5;
 
@@ -97,7 +99,8 @@ const mergeAllRoutes = (counts: RouteCounts): RouteCounts =>
   );
 
 /**
- * A route that only one version has is ignored. If most routes were renamed, all routes are merged and compared as one.
+ * Builds both versions' latency sums, route by route. A route that only one version has is ignored. If that affects
+ * most requests, the routes are assumed to be renamed, and are merged and compared as one.
  */
 const buildPairedLatencyProfile = (subject: RouteCounts, reference: RouteCounts, history: RouteCounts): RouteCounts => {
   const findReferenceCounts = (route: string): RouteCounts | undefined =>

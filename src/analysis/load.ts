@@ -35,9 +35,12 @@ const SHRUNK_BODY = { factor: 4, bytes: 64 } as const;
 const MEDIAN_SAMPLE_SIZE = 15;
 
 /**
- * The test settings for each signal. The canary may fail `tolerance` times as often as stable. A round counts as at
- * most `perRound` failures, because one pause of a pod fails many requests at once. The test is conditional on the
- * number of failures, so it stays valid.
+ * The test settings for the errors, latency and body size of generated requests. The canary may fail `tolerance` times
+ * as often as stable.
+ *
+ * One round of requests counts as at most `perRound` failures, because one pause of a pod fails many requests at once.
+ * This cap keeps the test valid, because the test only depends on how a given number of failures splits between the
+ * versions.
  */
 const SIGNAL_TESTS: Readonly<Record<LoadSignal, { readonly tolerance: number; readonly perRound: number }>> = {
   errors: { tolerance: 1.1, perRound: 2 },
@@ -50,8 +53,8 @@ const SIGNAL_TESTS: Readonly<Record<LoadSignal, { readonly tolerance: number; re
  */
 const MAX_STEP_TESTS = 4;
 /**
- * An evidence score of at least `odds` holds the weight, until `rounds` rounds have passed without another such
- * failure.
+ * A failed generated request holds the canary's weight if the evidence score is at least `odds`. The hold ends after
+ * `rounds` rounds of requests without another such failure.
  */
 const HOLD_LIMITS = { odds: 2, rounds: 10 } as const;
 
@@ -142,8 +145,8 @@ const addLoadResultsToEvidence = (
 };
 
 /**
- * Both versions are tested against the same limits, so a response that also varies a lot on stable is not evidence
- * against the canary.
+ * Adds one round of responses to the evidence for one generated request. Both versions are tested against the same
+ * latency and size limits, so a response that also varies a lot on stable is not evidence against the canary.
  */
 const updateLoadRequestState = (
   before: RequestState,
@@ -208,8 +211,9 @@ const describeLoadFault = (signal: LoadSignal, request: PlannedRequest, state: R
 };
 
 /**
- * The mean of all evidence scores decides, as it does for metrics. The explanation names the request and signal with
- * the highest score.
+ * Returns a failure if the generated requests show that the canary is worse, or null. As with metrics, the mean of all
+ * evidence scores decides. The explanation names the request and the signal (errors, latency or size) with the highest
+ * score.
  */
 const findLoadTestFailure = (
   requests: readonly RequestState[],
@@ -237,8 +241,8 @@ export const applyLoadRound = (state: LoadState, round: LoadRound, options: Load
   };
   const [first] = round.results;
   if (first === undefined) return { ...state, trouble: round.trouble ?? state.trouble };
-  // A round in which every request fails is discarded. A hanging API server could be the cause, and that must not count
-  // in the canary's favour.
+  // A round in which every generated request fails is discarded. The cause could be a hanging API server, and stable's
+  // failures would then count in the canary's favour.
   if (round.results.every((result) => describeFailure(result) !== null))
     return { ...state, trouble: `all requests fail: ${describeFailure(first)}` };
   const results = round.results.filter(({ podAgeMs }) => podAgeMs >= judgement.ignoreFirstMs);

@@ -4,7 +4,7 @@ import type { Sample, Series } from '../model/sample.ts';
 
 /** The points of this many Prometheus replicas may alternate in one pod's series, each replica with its own clock. */
 const MAX_PROMETHEUS_REPLICAS = 3;
-/** A series with fewer value changes is never classified as a non-counter. */
+/** A series must change its value at least this often before it can be rejected for not being a counter. */
 const MIN_VALUE_CHANGES = 8;
 
 /**
@@ -25,9 +25,12 @@ export const isNonCounterSeries = ({ points }: Pick<Series, 'points'>): boolean 
 };
 
 /**
- * Interleaved counters contribute at most one value each to a decreasing subsequence. The length of the longest one is
- * therefore the number of counters needed to explain all values (Dilworth's theorem). For n random values, that length
- * grows like 2√n. A gauge with few distinct values also has a short one, but repeats its values.
+ * True if the values look like several processes' counters that are scraped in turn, and not like a gauge.
+ *
+ * A counter never falls, so each process contributes at most one value to a decreasing subsequence. The length of the
+ * longest such subsequence is therefore the number of processes needed to explain all values (Dilworth's theorem). For
+ * n random values, that length grows like 2√n. A gauge with few distinct values also gives a small length, but is
+ * recognised by its repeated values.
  */
 const looksLikeInterleavedCounters = (values: readonly number[]): boolean => {
   const processes = measureLongestDecreasingSubsequence(values);

@@ -6,8 +6,8 @@ import { withoutIncidents } from './incidents.ts';
 /** The canary may fail this many times as often as stable, unless stable's pods differ from each other. */
 export const DEFAULT_TOLERANCE = 1.1;
 /**
- * The tolerance is capped here. A larger spread means that stable has a broken pod, which must not set the standard for
- * the canary.
+ * The canary is never allowed more than this multiple of stable's failure ratio. If stable's pods differ by more, one
+ * of them is broken, and it must not set the standard for the canary.
  */
 const MAX_TOLERANCE = 2;
 const BLOCK_LENGTHS_MS = [5_000, 30_000, 60_000] as const;
@@ -20,8 +20,8 @@ const MIN_RELATIVE_INCREASE = 0.05;
 /** This many consecutive time blocks are compared with each other. */
 const NEIGHBOUR_BLOCK_COUNT = 6;
 /**
- * Neighbouring time blocks need fewer standard errors, because there are few of them and a missed burst size rolls back
- * good releases.
+ * The standard errors by which a burst size from neighbouring time blocks must stand out. The limit is lower than for a
+ * comparison of pods, because there are few such blocks, and underestimating the burst size rolls back good releases.
  */
 const MIN_NEIGHBOUR_STANDARD_ERRORS = 2.5;
 
@@ -35,7 +35,10 @@ interface PodBlockCounts extends RequestCounts {
   readonly pod: string;
 }
 
-/** A group of counts among which independent failures would be split in proportion to the requests. */
+/**
+ * The counts that are compared with each other, such as those of all pods in one time block. Independent failures would
+ * be split among them in proportion to their requests.
+ */
 type CellGroup = readonly PodBlockCounts[];
 
 /**
@@ -66,7 +69,8 @@ export const estimateDispersionAndTolerance = (
   const podEffects = estimateLastingPodDifferences(shortestBlocks, selectSignificantDispersion([shortestBlocks]));
   if (podEffects === null)
     return { phi: Math.max(phiOverTime, selectSignificantDispersion(blocks)), tolerance: DEFAULT_TOLERANCE };
-  // Lasting differences between pods go into the tolerance. Only the remaining variation goes into phi.
+  // Lasting differences between stable's pods widen the canary's tolerance. They are factored out here, so that they do
+  // not also inflate the dispersion factor (phi).
   const adjustForPodEffect = (cell: PodBlockCounts): PodBlockCounts => ({
     ...cell,
     requests: cell.requests * (podEffects.factors.get(cell.pod) ?? 1),
@@ -83,8 +87,8 @@ export const estimateDispersionAndTolerance = (
 };
 
 /**
- * Estimates the dispersion factor (phi) between time blocks, for all pods together. Incidents are included, because a
- * sticky client's session looks like one.
+ * Estimates the dispersion factor (phi) between time blocks, for all pods together. Incidents are not removed first,
+ * because the failures of one client's sticky session look like an incident and must be measured.
  */
 export const estimateDispersionOverTime = (intervals: readonly PodInterval[]): number =>
   selectSignificantDispersion(buildTimeBlocksPerLength(intervals).map((groups) => [groups.map(mergePodCounts)]));
@@ -157,8 +161,8 @@ interface DispersionEstimate {
 }
 
 /**
- * Goes from short time blocks to long ones, which are noisier. An estimate is only accepted if it is significantly
- * above the previous result.
+ * Selects the dispersion factor (phi) from estimates over increasingly long time blocks. Longer blocks give noisier
+ * estimates, so each one is only accepted if it is significantly above the result so far.
  */
 const selectSignificantDispersion = (
   candidates: readonly (readonly CellGroup[])[],
@@ -170,10 +174,12 @@ const selectSignificantDispersion = (
   }, 1);
 
 /**
- * With equal request counts, this dispersion estimate equals Pearson's chi-squared divided by its degrees of freedom.
- * Each group is weighted by its failures, because they produce the evidence. Deviations are not normalised pod by pod,
- * so one failure on a pod with few requests has little effect. The mean and variance are those of a multinomial
- * distribution.
+ * Estimates the dispersion factor from how unevenly failures are split within each group of pods or time blocks. With
+ * equal request counts, it equals Pearson's chi-squared divided by its degrees of freedom.
+ *
+ * Each group is weighted by its failures, because failures produce the evidence. Deviations are not normalised pod by
+ * pod, so one failure on a pod with few requests has little effect. The expected mean and variance are those of a
+ * multinomial distribution.
  */
 const estimateDispersionOfGroups = (groups: readonly CellGroup[]): DispersionEstimate =>
   toDispersionEstimate(groups.reduce(addGroupToDispersionSums, EMPTY_DISPERSION_SUMS));
@@ -208,7 +214,7 @@ export const toDispersionEstimate = ({ deviation, expected, variance }: Dispersi
 interface PodEffects {
   /** Each pod's failure ratio as a multiple of the ratio of all pods together. */
   readonly factors: ReadonlyMap<string, number>;
-  /** The standard deviation of the pod factors, after subtracting the part that chance explains. */
+  /** The standard deviation of the pods' relative failure ratios, after subtracting the part that chance explains. */
   readonly deviation: number;
 }
 

@@ -22,7 +22,10 @@ const DISPERSION_VIEWS = [
 ] as const;
 const BLOCK_MS: Ms = 5_000;
 
-/** The assumed burst size is capped here, so that a total failure is still detected at the first poll. */
+/**
+ * Until stable has had enough failures to estimate the burst size, a size of at most this many failures is assumed. The
+ * cap ensures that a canary that fails every request is still detected at the first poll.
+ */
 export const MAX_ASSUMED_BURST_SIZE = 5;
 /**
  * If the reference version has no failures, more failures than this in one scrape count as an outage instead of a few
@@ -37,8 +40,9 @@ const MIN_BURSTS_FOR_ESTIMATE = 4;
  */
 const MAX_TRUSTED_STANDARD_ERROR = 0.25;
 /**
- * Multiples of the standard error. `seen` makes bursts significant, `longer` lets the estimate from long blocks win,
- * and `margin` is added in case the estimate is too low.
+ * Limits for the dispersion estimate, in standard errors. The estimate from short time blocks must exceed 1 by `seen`
+ * to count, and is then raised by `margin` in case it is too low. The estimate from long blocks replaces it if it is
+ * higher by `longer`.
  */
 const STANDARD_ERROR_FACTORS = { seen: 1, longer: 2, margin: 0.5 } as const;
 
@@ -111,7 +115,10 @@ const addBlockToDispersionSums = (split: DispersionSums, cells: DispersionView['
         cells.map(([, tally]) => tally),
       );
 
-/** Closes the open time blocks before the state is saved, because their size grows with the number of pods. */
+/**
+ * Reduces the unfinished time blocks of the dispersion estimate to sums before the state is saved. An unfinished block
+ * holds counts for every pod, so the saved state would otherwise grow with the number of pods.
+ */
 export const closeOpenDispersionBlocks = (overdispersion: Overdispersion): Overdispersion => ({
   ...overdispersion,
   views: overdispersion.views.map(({ split, block, open }) => ({

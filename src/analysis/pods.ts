@@ -15,13 +15,13 @@ const POD_TEST_SETTINGS: EvidenceSettings = {
   floor: null,
 };
 /**
- * A nominal request count for the test on pod failures. Only the versions' shares of it matter, and it must exceed any
- * number of failures.
+ * Pod restarts are tested like failed requests, so each version is given its share of this made-up request count. Only
+ * the shares matter, but the count must exceed any number of pod failures.
  */
 const NOMINAL_REQUEST_COUNT = 1e6;
 /**
- * This many restarts of one pod count as a crash loop. At a high weight, the canary could otherwise restart a dozen
- * times before the evidence is sufficient.
+ * This many restarts of one pod count as a crash loop, which is rolled back without waiting for the evidence score. At
+ * a high weight, the canary could otherwise restart a dozen times before that score is high enough.
  */
 const CRASH_LOOP_RESTARTS = 3;
 
@@ -38,7 +38,8 @@ export const INITIAL_PODS_STATE: PodsState = {
 const countPodFailures = ({ restarts, unready }: PodFailureCounts): number => restarts + unready;
 
 /**
- * A pod is tracked from when it is first ready, because many pods restart while they wait for a sidecar or a database.
+ * Counts the restarts and readiness failures of a version's pods. A pod is only tracked once it has been ready, because
+ * many healthy pods restart while they wait for a sidecar or a database.
  */
 const trackPodFailures = (before: PodFailureCounts, observedPods: readonly PodHealth[]): PodFailureCounts => {
   const trackedPods = new Map(before.pods.map((pod) => [pod.name, pod]));
@@ -69,8 +70,9 @@ const trackPodFailures = (before: PodFailureCounts, observedPods: readonly PodHe
 };
 
 /**
- * Adds one poll of both versions' pods to the evidence. Some pod failures scale with the pod count and others with
- * traffic, so the canary is allowed the larger of its two shares. `share` is its traffic share, from 0 to 1.
+ * Adds one poll of both versions' pod restarts and readiness failures to the evidence. Some pod failures scale with the
+ * pod count and others with traffic, so the canary may have the larger of its share of the pods and its share of the
+ * traffic. `share` is the latter, from 0 to 1.
  */
 export const updatePodHealthEvidence = (
   state: PodsState,

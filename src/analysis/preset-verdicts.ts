@@ -33,9 +33,15 @@ interface SignalInput {
 
 type SignalCheck = (input: SignalInput) => MetricVerdict | null;
 
-/** Each test on routes or statuses needs this multiple of the error rate's rollback threshold. */
+/**
+ * The tests on single routes and on HTTP statuses need this multiple of the evidence score that rolls back on the
+ * overall error rate.
+ */
 export const SIGNAL_THRESHOLD_FACTOR = 3;
-/** A canary route must fail twice as often as on stable, so that this test adds almost no false positives. */
+/**
+ * A single route only counts as worse if it fails more than twice as often on the canary as on stable. This margin
+ * keeps the per-route test from adding many false rollbacks.
+ */
 const ROUTE_TOLERANCE = 2;
 
 const buildFailedSignalVerdict = (
@@ -103,7 +109,10 @@ const checkClientErrorSignal: SignalCheck = ({ rollout, signals, metric, phi }) 
   return buildFailedSignalVerdict('client-errors', regression.odds, text);
 };
 
-/** This many successes are disregarded, because health probes that were not subtracted look like successes. */
+/**
+ * A canary with up to this many successful requests can still count as having none, because health probes that were not
+ * subtracted look like successes.
+ */
 const MAX_STRAY_PROBES = 3;
 
 /**
@@ -123,8 +132,8 @@ const checkCanaryHasSuccesses: SignalCheck = ({ rollout, spec, signals, metric: 
   const hasHardlyAnySuccess = successes <= MAX_STRAY_PROBES && canary.failures > 5 * successes;
   if (!hasHardlyAnySuccess || 2 * stable.failures >= stable.requests) return null;
   const explanation = `hardly any request to the canary succeeded. 3xx, 4xx and 5xx: ${formatFailureRates({ canary, stable })}`;
-  // The status test needs traffic on both versions at once. After a selector switch it can never decide, and all users
-  // are on the canary, so this fails immediately.
+  // The test for client errors needs traffic on both versions at once, so it can never decide after a selector switch.
+  // All users are then on the canary, so the metric fails now instead of waiting for that test.
   return usesStableBaseline(rollout, spec) && canary.requests >= rollout.plan.judgement.minRequests
     ? buildFailedSignalVerdict('client-errors', null, explanation)
     : { kind: 'pending', odds: null, explanation };
@@ -157,8 +166,8 @@ const checkCanaryServesUsers: SignalCheck = ({ rollout: { plan }, signals, metri
 
 const checkUnansweredRequests: SignalCheck = ({ rollout, signals, metric: { traffic, isPartial } }) => {
   const { plan, unwatched, suspectedMs } = rollout;
-  // Counter drops, unmonitored periods and `ignore-first` all leave served requests uncounted, which would look like
-  // hanging requests.
+  // The check for hanging requests needs complete counts. Counter drops, unmonitored periods and `ignore-first` all
+  // leave served requests uncounted, which would look as if they hung.
   const areCountsComplete = isPartial !== true && unwatched.length === 0 && plan.judgement.ignoreFirstMs === 0;
   // With sticky sessions, the canary's share of the traffic lags behind its weight.
   const followsWeight = plan.target.sticky === undefined;
@@ -206,7 +215,10 @@ const ERROR_METRIC_CHECKS = [
 ];
 const VERDICTS_WORST_FIRST: readonly MetricVerdict['kind'][] = ['failed', 'held', 'pending'];
 
-/** Combines the verdict of the main comparison with the preset's signals. A signal can only make the verdict worse. */
+/**
+ * Combines the verdict on error rate or latency with the preset's additional checks, such as client errors and hanging
+ * requests. Those checks can only make the verdict worse.
+ */
 export const applyPresetSignals = (
   rollout: Rollout,
   spec: EvidenceSpec,
@@ -222,7 +234,8 @@ export const applyPresetSignals = (
   const signalVerdicts = (spec.kind === 'counted' ? ERROR_METRIC_CHECKS : [checkSharedOverload]).flatMap(
     (check) => check(input) ?? [],
   );
-  // A step that moves on for lack of traffic does not wait for a successful request either.
+  // A step with too little traffic may move on without a passing verdict. It must then not wait for a successful canary
+  // request either, so pending checks only count if the verdict is a pass.
   const verdicts = [verdict, ...signalVerdicts.filter(({ kind }) => kind !== 'pending' || verdict.kind === 'pass')];
   return VERDICTS_WORST_FIRST.flatMap((kind) => verdicts.filter((candidate) => candidate.kind === kind))[0] ?? verdict;
 };

@@ -26,7 +26,10 @@ interface ProbeOptions {
   readonly checks?: SmokeTestRequests | undefined;
 }
 
-/** A pod is probed from its start, and Prometheus discovers it some seconds later. */
+/**
+ * The time that Prometheus takes to discover a new pod. The kubelet probes the pod from its start, so the first scrape
+ * also includes the probes of this period.
+ */
 const TARGET_DISCOVERY_MS: Ms = 10_000;
 /** The status that frameworks return to a readiness probe while they start. */
 const NOT_READY_STATUS = '503';
@@ -72,8 +75,8 @@ const subtractRequestsFromReading = (
 };
 
 /**
- * Bookkeeping for probes that is kept in memory between polls. It shares the map of last processed points, which is not
- * saved.
+ * Records which health probes have been subtracted from the counters. The entries last from poll to poll, but are not
+ * saved with the rollout's state. They are stored in the same map as each series' last processed point.
  */
 type PollMemory = Record<string, Cursors[string]>;
 
@@ -87,7 +90,8 @@ const subtractProbesAndScrapes = (
   const isFirst = memory[`probed|${pod}`] === undefined;
   const isStarting = memory[`served|${pod}`] === undefined;
   const ms = reading.to - reading.from + (isFirst ? TARGET_DISCOVERY_MS : 0);
-  // An app that counts its scrapes has at least one request in every reading.
+  // An app that counts metrics scrapes as requests has at least one request in every scrape interval. An interval
+  // without any proves that this app does not count them.
   if (scrapes === 'maybe' && reading.requests === 0 && !isFirst) memory['scrapes'] = [reading.to, 0];
   const perScrape = scrapes === 'not-counted' || memory['scrapes'] !== undefined ? 0 : 1;
   let rest = reading;
@@ -112,8 +116,8 @@ const subtractProbesAndScrapes = (
       route,
       null,
     );
-    // A probe that this scrape missed appears in the next one. A larger backlog means that the app does not count the
-    // probe, so it is capped.
+    // A probe that was expected but not yet counted is subtracted from the next scrape. This backlog is capped at two
+    // per probe, because a larger one means that the app does not count the probe at all.
     memory[key] = [reading.to, Math.min(2 * routeProbes.length, Math.max(0, toSubtract - (before - rest.requests)))];
   }
   memory[`probed|${pod}`] = [reading.to, 0];

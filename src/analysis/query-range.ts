@@ -60,8 +60,9 @@ export const shortenQueryRanges = (
 };
 
 /**
- * True if a rate or increase is below `min` only because the version had traffic for part of the range, or because the
- * updated stable has only part of the traffic. `isShortened` is true if the value comes from the shortened query.
+ * True if a `rate` or `increase` query is below `min` for a harmless reason: the version had traffic for only part of
+ * the query's range, or the updated stable has only part of the traffic so far. `isShortened` is true if the value was
+ * queried with a range that was cut to the analysed period.
  */
 export const meetsProratedMinimum = (
   rollout: Rollout,
@@ -90,7 +91,10 @@ export const meetsProratedMinimum = (
 
 const computeRangeCoverage = (elapsed: Ms, range: Ms): number => (range === 0 ? 1 : Math.min(1, elapsed / range));
 
-/** PromQL's `rate` divides by the whole range, but has no data before a new pod's first scrape or after its last. */
+/**
+ * Returns the share of a query's range for which the canary has data. PromQL's `rate` divides by the whole range, but
+ * has no data before a new pod's first scrape or after its last, so it reads too low by this factor.
+ */
 const computeCanaryRangeCoverage = (
   { traffic, plan, startedAt }: Rollout,
   range: Ms,

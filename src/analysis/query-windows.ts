@@ -23,9 +23,10 @@ const computeTimeForScrapes = ({ timings: { minWindowMs } }: Plan, count: number
 export const getMinRateWindowMs = (plan: Plan): Ms => computeTimeForScrapes(plan, 2);
 
 /**
- * True if the query window must not contain data from before the current weight. This applies to the first step, before
- * which the canary had no users, and to the last, which decides for all users. Other steps may start one scrape
- * earlier, as counter metrics do, unless the weight is set by adding pods, which have no earlier points.
+ * True if a query's window must not contain data from before the current weight. This applies to the first step, before
+ * which the canary had no users, and to the last step, which decides for all users. It also applies if the weight is
+ * set by adding pods, because new pods have no earlier points. In any other step, the window may start one scrape
+ * earlier, as it does for counter metrics.
  */
 const needsWindowWithinStep = ({ steps, abilities }: Plan, hold: HoldStep): boolean =>
   hold === 'return' || hold <= 0 || hold === steps.length - 1 || abilities.unit === 'pods';
@@ -53,7 +54,8 @@ export interface ScrapeRequirement {
   /** The minimum time that the weight is held, regardless of scrapes. */
   readonly minHoldMs: Ms;
   /**
-   * True if the window contains no data from before the weight. The other version then needs the same number of points.
+   * True if the query's window must contain no data from before the current weight. The other version's pods then need
+   * as many new points as those of the version under test.
    */
   readonly isWindowWithinStep: boolean;
 }
@@ -73,7 +75,10 @@ export const findScrapeRequirement = (plan: Plan, hold: HoldStep, query: string)
 const computeTimeUntilMeasurable = (plan: Plan, hold: HoldStep, metric: MetricSpec): Ms =>
   metric.kind === 'measured' ? computeFirstQueryDelay(plan, hold, metric.query) : plan.timings.counterMs;
 
-/** Returns the minimum time that a healthy step lasts, which is until every deciding metric can measure it. */
+/**
+ * Returns the minimum time that a healthy step lasts: its configured interval, or longer if a metric that can fail the
+ * rollout needs more time to measure the new weight.
+ */
 export const computeMinStepDuration = (plan: Plan, hold: HoldStep): Ms => {
   const configuredMs = hold === 'return' ? plan.timings.returnMs : (plan.steps[hold]?.intervalMs ?? 0);
   const decidingMetrics = plan.metrics.filter(({ dryRun, store }) => !dryRun && store === undefined);

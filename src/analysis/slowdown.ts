@@ -16,11 +16,11 @@ import { REFERENCE_VARIANCE_WEIGHT_KEY, toReferenceKey, VARIANCE_KEYS } from './
 import { scorePoissonExcess } from './poisson.ts';
 
 /**
- * A slowdown matters if latency rises by both `factor` and `ms`. From the factor `gross` on, it counts as lasting after
- * the short warm-up.
+ * A slowdown matters if latency rises by both the factor `factor` and `ms` milliseconds. A slowdown by the factor
+ * `gross` or more can fail the analysis after the pods' short warm-up, without waiting for the long one.
  */
 export const RELEVANT_SLOWDOWN = { factor: 1.3, ms: 25, gross: 4 } as const;
-/** A slow tail matters if it contains at least this share of the requests. */
+/** A slow latency tail only counts as a slowdown if it contains at least this share of the requests. */
 const MIN_TAIL_SHARE = 0.005;
 const MIN_SLOWDOWN_REQUESTS = 5;
 /**
@@ -40,7 +40,10 @@ export type Slowdown =
   /** Too many requests exceed a latency bound that the reference version stays below. */
   | { readonly kind: 'tail' };
 
-/** The state of a slowdown. A `warming` slowdown holds the weight but cannot cause a rollback yet. */
+/**
+ * The state of a latency slowdown. While the pods may still be `warming` up, it holds the weight but cannot cause a
+ * rollback yet.
+ */
 export type SlowdownState =
   | { readonly kind: 'none' }
   | { readonly kind: 'warming' | 'lasting'; readonly slowdown: Slowdown };
@@ -137,8 +140,8 @@ const listReferenceLatencyBounds = (profile: RouteCounts): readonly number[] =>
   );
 
 /**
- * Detects more requests above a bound than the reference version has above a much lower one. A small shift across a
- * bucket boundary cannot explain that.
+ * Detects a slower latency tail: the version under test has more requests above some bound than the reference version
+ * has above a much lower bound. A small shift across one bucket boundary cannot cause that.
  */
 const findTailLatencySlowdown = (profile: RouteCounts, { factor, minIncrease }: SlowdownThreshold): Slowdown | null => {
   const minSlowRequests = Math.max(MIN_SLOWDOWN_REQUESTS, MIN_TAIL_SHARE * sumOverRoutes(profile, REQUESTS_KEY));
@@ -188,8 +191,8 @@ export interface SlowdownContext {
   /** The latency bounds that are analysed. */
   readonly bounds: readonly (number | null)[];
   /**
-   * True when testing the updated stable, which runs the canary's image. Only the long warm-up can then distinguish
-   * slow pods from cold ones.
+   * True when the updated stable is tested. It runs the same image as the canary, so even a severe slowdown is put down
+   * to cold pods until the full warm-up time has passed.
    */
   readonly isSameImage: boolean;
   /** True if the weight has been held for the maximum time. */

@@ -4,14 +4,17 @@ import type { RequestCounts } from '../model/metric.ts';
 import type { Sample, Series } from '../model/sample.ts';
 import { formatCount, formatRate } from '../util/format.ts';
 
-/** With fewer requests, a short incident on stable would look like a wrong selector. */
+/**
+ * Stable needs this many requests before a very high error rate is blamed on the metric's selectors. With fewer, a
+ * short incident would look like a wrong selector.
+ */
 const MIN_REQUESTS_FOR_CHECK = 50;
 const NEARLY_ALL_RATIO = 0.9;
 
 /**
- * Reports selectors under which nearly all of stable's requests count as failed, because they select successes or are
- * swapped. A canary that fails every request would then look no worse than stable. `history` covers stable's last
- * minutes, and is null if unavailable.
+ * Reports a metric under which nearly all of stable's requests count as failed, because `failures` selects successes or
+ * is swapped with `requests`. A canary that fails every request would then look no worse than stable. `history` covers
+ * stable's last minutes, and is null if unavailable.
  */
 export const checkStableFailsNearlyAll = (where: string, history: Sample | null): Finding | null => {
   if (history?.kind !== 'counters') return null;

@@ -112,12 +112,15 @@ const addTrafficSlice = (
   };
 };
 
-/** Adds a preset's readings to the traffic of each step, up to the time that all scrape targets have reached. */
+/**
+ * Adds the new requests of a preset's error metric to each step's totals for canary and stable. It counts only up to
+ * the time until which all targets have been scraped.
+ */
 export const countStepTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: MetricState): MetricState => {
   const { canary = [], stable = [] } = metric.recent?.readings ?? {};
   const { engine, timings } = rollout.plan;
-  // An external controller's weights are only known from its status, which is some seconds late, so its rollouts are
-  // skipped.
+  // Traffic is not counted by step under Flagger or Argo Rollouts, because their weights are only known from their
+  // status, which is some seconds late.
   const isApplicable = spec.kind === 'counted' && spec.signals !== undefined && engine === undefined;
   if (
     !isApplicable ||
@@ -127,7 +130,8 @@ export const countStepTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: M
     stable.length === 0
   )
     return metric;
-  // New pods get user requests immediately, but are first scraped some seconds later.
+  // Counting waits until every ready canary pod has been scraped. New pods get user requests immediately but are first
+  // scraped some seconds later, so the canary would appear to serve too few requests.
   if (computeScrapedPodShare(rollout, metric, 'canary') < 1) return metric;
   const until = Math.min(
     getFullyScrapedUntil(canary, timings.counterMs),

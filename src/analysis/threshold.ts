@@ -66,8 +66,8 @@ const checkMaxIncrease: RelativeCheck = ({ maxIncrease, unit }, value, baseline,
 };
 
 /**
- * Zero on both versions counts as no data. For example, if nothing was sold, there is no proof that the canary can
- * sell.
+ * Checks a value against `max-decrease`. Zero on both versions counts as no data and not as a pass. For example, if
+ * neither version sold anything, there is no proof that the canary can sell.
  */
 const checkMaxDecrease: RelativeCheck = ({ maxDecrease, unit }, value, baseline, reference) => {
   if (maxDecrease === undefined) return WITHIN_THRESHOLDS;
@@ -146,8 +146,8 @@ const RECORDING_RULE_RANGE_PATTERN = /\w:\w*\d[smhd]\b/;
 const TERMINATION_GRACE_MS: Ms = 30_000;
 
 /**
- * Stable keeps its name across the update, so a query may still include the old version. Returns the reason if it does,
- * or null.
+ * Explains why a query for the updated stable may still include the old version's data, or returns null. This can
+ * happen because stable keeps its name across the update.
  */
 const explainOldVersionInQuery = (
   { plan, stage }: Rollout,

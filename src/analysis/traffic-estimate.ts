@@ -36,7 +36,10 @@ export const checkTrafficIsSufficient = (where: string, history: Sample | null, 
       });
 };
 
-/** Generated requests do not count as user requests, so the advice to use `load` also includes `on-no-data: ignore`. */
+/**
+ * Appends the advice to generate requests with `load`. They do not count as user requests, so the metric would still
+ * lack data, and the advice includes `on-no-data: ignore`.
+ */
 const withLoadAdvice = (advice: string | null, { load }: PlanSpec): string => {
   const prefix = advice === null ? '' : `${advice}. `;
   return load === undefined

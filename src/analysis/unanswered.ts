@@ -1,16 +1,17 @@
 // Detects requests that the canary never responds to. An app counts a request when it ends, so a hanging version shows
-// no failures, only fewer requests than its weight sends it. Traffic that bypasses the route has the same effect, but
-// develops differently over the steps.
+// no failures, only fewer requests than its weight should send it. Traffic that bypasses the route also lowers the
+// canary's share, but can be told apart by how that share changes as the weight rises.
 import type { StepTraffic, TrafficCounts } from '../model/metric.ts';
 import type { Plan } from '../model/plan.ts';
 import type { Signals } from '../model/signals.ts';
 import { ALL_TRAFFIC, type Ms } from '../util/units.ts';
 
-/** At least this many requests must have been expected before their absence is meaningful. */
+/** An idle canary is only suspicious once it should have served at least this many requests. */
 const MIN_EXPECTED_REQUESTS = 20;
 /**
- * The canary must be idle for this share of the step's interval. A router may need time to apply a confirmed weight,
- * and clients to open new connections. A user who chose a long interval has allowed for that.
+ * The canary must serve no users for this share of the step's interval before that is reported. A router may need time
+ * to apply a confirmed weight, and clients to open new connections. The limit follows the interval, because users with
+ * such delays choose a long one.
  */
 const MIN_IDLE_SHARE_OF_INTERVAL = 0.75;
 
@@ -61,7 +62,8 @@ export const findCanaryIdlePeriod = (
   const { answered, due: totalExpected } = countServedAndExpectedRequests(traffic, plan);
   const hasAnswered = answered - silence.answered >= MIN_EXPECTED_REQUESTS;
   const due = silence.due * (hasAnswered ? Math.min(1, answered / Math.max(1, totalExpected - silence.due)) : 1);
-  // If the app does not actually count its probes, subtracting them has removed this many user requests.
+  // The expected number of health probes was subtracted from the canary's requests. If the app does not count its
+  // probes, that removed this many user requests instead, which can make the canary look idle.
   const subtractedProbes = probes.reduce(
     (sum, { everyMs, isStartup }) => sum + (isStartup ? 0 : silence.ms / everyMs),
     0,
@@ -72,7 +74,8 @@ export const findCanaryIdlePeriod = (
 };
 
 /**
- * The shares of its requests that a bad canary responds to, and that a good one appears to. The good values vary
+ * The response rates that the test for hanging requests considers. `bad` lists the shares of its requests that a
+ * hanging canary may respond to. `good` lists the shares that a healthy canary may appear to, which differ from 1
  * because scrapes and weights are not exact.
  */
 const RESPONSE_RATE_HYPOTHESES = { bad: [0.02, 0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8], good: [0.95, 1, 1.1] } as const;
@@ -88,13 +91,14 @@ const ROUTED_SHARE_PRIORS = [
 const LATE_ONSET_PRIOR = 0.1;
 const ROUTED_SHARE_GRID = Array.from({ length: 200 }, (_, index) => (index + 1) / 200);
 /**
- * A step's ratio of canary to stable requests always has at least this relative error, however many requests it has.
+ * The measured ratio of canary to stable requests in a step is assumed to have at least this relative error, however
+ * many requests the step has.
  */
 const MIN_RELATIVE_ERROR = 0.03;
 
 /**
- * The hypothesis that the canary responds to only `responseRate` of its requests from step `from` on. The onset may be
- * late, because a leak takes time to show.
+ * The hypothesis that the canary responds to only `responseRate` of its requests from step `from` on. Requests may
+ * start to hang in a later step, because a resource leak takes time to show.
  */
 interface HangingHypothesis {
   readonly responseRate: number;
@@ -121,8 +125,9 @@ const computeTrafficSplitLogLikelihood = (
   });
 
 /**
- * Hanging requests are missing from the total of both versions. Users that a session or a connection keeps on stable
- * are not, although they lower the canary's share in the same way.
+ * True if the request rate of both versions together has dropped since the first step. This tells hanging requests
+ * apart from users that a session or a connection keeps on stable. Both lower the canary's share, but only hanging
+ * requests are missing from the total.
  */
 const hasTotalRequestRateDropped = (steps: readonly WeightedStepTraffic[], hypothesis: HangingHypothesis): boolean => {
   const [first] = steps;
@@ -160,7 +165,8 @@ export const findUnansweredRequestEvidence = (
     sumOverSteps(steps, ({ canary }) => canary) >= 0.9 * sumOverSteps(steps, estimateExpectedCanaryRequests)
   )
     return null;
-  // The best-fitting null hypothesis is at least as likely as the true one, so the likelihood ratio stays valid.
+  // The explanation without hanging requests is given its best-fitting parameters. They are at least as likely as the
+  // true ones, so the evidence against the canary is never overstated.
   const nullLogLikelihood = Math.max(
     ...RESPONSE_RATE_HYPOTHESES.good.flatMap((answers) =>
       ROUTED_SHARE_GRID.map((routedShare) =>

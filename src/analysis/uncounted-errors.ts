@@ -1,5 +1,5 @@
-// The `failures` selector may name a metric that is not exported, or miss a status. The 5xx responses in `requests`
-// then still reveal a broken canary.
+// Catches a broken canary whose errors the metric's `failures` selector misses, because it names a metric that is not
+// exported or leaves out a status. The 5xx responses among the `requests` series still reveal those errors.
 
 import type { UncountedErrors } from '../model/metric.ts';
 import { findPlaceholders } from '../model/placeholders.ts';
@@ -16,8 +16,8 @@ import { getMetricCalibration } from './verdict.ts';
 import { formatEvidenceScore, formatFailureRates } from './verdict-text.ts';
 
 /**
- * The canary must have twice stable's rate of uncounted 5xx responses, so that this test adds almost no false
- * positives.
+ * For 5xx responses that `failures` does not count, the canary may have up to twice stable's rate. This margin keeps
+ * the extra test from adding many false rollbacks.
  */
 const UNCOUNTED_ERROR_TOLERANCE = 2;
 
@@ -68,8 +68,8 @@ const isServerErrorSeries = ({ id }: Series): boolean =>
   [...parseSeriesLabels(id)].some((label) => isServerError(...label));
 
 /**
- * Adds one version's uncounted errors. `isExcluded` is null if `failures` uses a different metric than `requests`,
- * because then only their sums can be compared.
+ * Adds one version's 5xx responses that the `failures` selector did not count. `isExcluded` is null if `failures` uses
+ * a different metric than `requests`. Their series cannot be matched then, so only their sums are compared.
  */
 const addUncountedErrors = (
   before: UncountedErrors,
@@ -92,8 +92,9 @@ const addUncountedErrors = (
 };
 
 /**
- * Returns a test for the series that `failures` excludes on purpose, such as by `code!="503"`, or by `route="/pay"` if
- * that route has requests. A matcher that no series satisfies may be a typo, and excludes nothing.
+ * Returns a predicate for the series that the `failures` selector excludes on purpose, such as with `code!="503"` or
+ * `route="/pay"`. A positive matcher that no series satisfies may be a typo, so it does not count as a deliberate
+ * exclusion.
  */
 const buildDeliberateExclusionFilter = (
   spec: CountedSpec,
@@ -127,8 +128,8 @@ const findFirstScrapeByPod = (seriesList: readonly Series[]): ReadonlyMap<string
 };
 
 /**
- * A series that appears after its pod's first scrape started at 0. The increase is measured up to the series' highest
- * value, so a drop is never counted twice.
+ * Returns a counter's increase after `since`. A series that appears after its pod's first scrape is counted from 0. The
+ * increase is measured up to the series' highest value, so that a rise after a drop is not counted twice.
  */
 const computeIncreaseSince = (
   { pod, points }: Series,

@@ -6,11 +6,20 @@ import { listPodIntervals, type PodInterval } from './history.ts';
 import { listRequestSeries, mapSampleSeries, withAppPodNames } from './new-series.ts';
 import { isProbeRoute, readRouteFromLabels } from './routes.ts';
 
-/** This window is long enough that rounding the number of probes hardly matters. */
+/**
+ * Stable's requests are compared with its expected health probes over windows of this length, which is long enough that
+ * rounding the number of probes hardly matters.
+ */
 const PROBE_WINDOW_MS: Ms = 120_000;
-/** This share of the windows may have fewer requests than probes, because the kubelet is sometimes late. */
+/**
+ * An app is still taken to count its health probes if this share of the time windows has fewer requests than expected
+ * probes, because the kubelet is sometimes late.
+ */
 const MAX_SHORT_WINDOW_SHARE = 0.01;
-/** With this many user requests per scrape, one request more or less makes no difference. */
+/**
+ * With this many user requests per scrape interval, it does no harm to subtract one request for the scrape itself, even
+ * if the app does not count scrapes.
+ */
 const BUSY_REQUESTS_PER_SCRAPE = 10;
 
 const withZeroValues = <AnySeries extends Series>(series: AnySeries): AnySeries => ({
@@ -55,7 +64,10 @@ const mergeIntervalsIntoWindows = (intervals: readonly PodInterval[], minMs: Ms)
 const withoutStartupProbes = (probes: readonly CountedProbe[]): readonly CountedProbe[] =>
   probes.filter(({ isStartup }) => !isStartup);
 
-/** A pod that counts its probes never has fewer requests than probes. */
+/**
+ * True if the pods almost always counted at least as many requests as the expected health probes. An app that falls
+ * below that number cannot be counting its probes.
+ */
 const doRequestsAlwaysCoverProbes = (
   intervals: readonly PodInterval[],
   probes: readonly CountedProbe[],
@@ -91,7 +103,8 @@ export const selectProbesCountedByApp = (
 
 /**
  * Detects whether an app without route labels counts its metrics scrapes as requests. With only a few user requests per
- * scrape this cannot be determined, and is assumed not to be so, because user requests must not be subtracted.
+ * scrape, the history cannot show this. Scrapes are then assumed not to be counted, because subtracting them could
+ * remove real user requests.
  */
 export const detectWhetherScrapesAreCounted = (history: Sample | null, signals: Signals): Signals['scrapes'] => {
   const intervals = history === null ? [] : listRouteIntervals(history, signals, null);

@@ -62,12 +62,13 @@ export interface ScoredMetric extends MetricInput {
   readonly odds: number;
   readonly rollbackScore: number;
   /**
-   * The evidence score without the assumed burst size, if that assumption would excuse a large share of the requests.
+   * The evidence score without the allowance for failure bursts of an assumed size. It is 0 unless the version under
+   * test fails a large share of its requests, which that allowance could excuse.
    */
   readonly unadjustedScore: number;
   /**
-   * The test in which both versions exceed the ceiling, or may do so, which is no reason for a rollback. Null if there
-   * is none.
+   * The sequential test in which both versions are, or may be, above the user's `ceiling`. A breach that both versions
+   * share is no reason for a rollback. Null if there is no such test.
    */
   readonly sharedCeilingStream: EvidenceStream | null;
   /**
@@ -233,7 +234,10 @@ export const buildObviousFailureVerdict = (
 /** A pod name comes from an untrusted metric label, so it is only reported if it matches this pattern. */
 export const POD_NAME_PATTERN = /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/;
 
-/** Failures on only one of several pods may be a problem of that pod or its node. */
+/**
+ * Returns a sentence to append if all failures were on one of several canary pods. The cause may then be that pod or
+ * its node, and not the new version.
+ */
 const describeSinglePodFailures = (metric: ScoredMetric, { subject, canaryPods }: AnalysisContext): string => {
   if (subject !== 'canary' || canaryPods <= 1) return '';
   const [pod, ...otherPods] = Object.keys(metric.state.failuresByPod);
@@ -407,7 +411,10 @@ interface StepContext {
 
 const buildPendingVerdict = (explanation: string): MetricVerdict => ({ kind: 'pending', odds: null, explanation });
 
-/** A step needs `min-requests` requests that could be compared with the other version. Returns null if it has them. */
+/**
+ * Describes the shortage if a step has fewer than `min-requests` requests that could be compared with the other
+ * version. Returns null if it has enough.
+ */
 const describeMissingStepRequests = (
   { state, evidence }: RequestCountInput,
   { subject, judgement, step }: StepContext,
@@ -429,8 +436,7 @@ const describeMissingStepRequests = (
 };
 
 /**
- * At this failure ratio or above, a canary with few requests does not pass, even though they are too few for a
- * rollback.
+ * A canary whose failure ratio is this high does not pass, even if there are too few requests to justify a rollback.
  */
 const TOTAL_FAILURE_RATIO = 0.9;
 

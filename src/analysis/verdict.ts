@@ -41,8 +41,8 @@ export const ODDS_THRESHOLDS = {
 } as const;
 
 /**
- * Builds the settings of one sequential test, where a null `bound` means failed requests. For a latency, `ceiling` and
- * `floor` apply only to the user's own bound.
+ * Builds the settings of one sequential test. It counts the requests slower than `bound`, or the failed requests if
+ * `bound` is null. For a latency metric, `ceiling` and `floor` apply only to the bound that the user configured.
  */
 export const buildEvidenceSettings = (
   spec: EvidenceSpec,
@@ -66,9 +66,9 @@ export const getMetricCalibration = ({ metrics }: PlannedAnalysis, name: string)
   (Object.hasOwn(metrics, name) ? metrics[name] : undefined) ?? DEFAULT_CALIBRATION;
 
 /**
- * Returns the verdict of each metric that uses the sequential test, in input order. The deciding metrics are combined
- * by a weighted mean, which is again valid evidence (https://arxiv.org/abs/1912.06116). A failure or hold is attributed
- * to the metric that contributes the most.
+ * Returns the verdict of each metric that uses the sequential test, in input order. The evidence scores of all metrics
+ * except dry-run ones are combined by a weighted mean, which is itself a valid evidence score
+ * (https://arxiv.org/abs/1912.06116). A failure or hold is attributed to the metric that contributes the most.
  */
 export const analyseMetrics = (inputs: readonly MetricInput[], context: AnalysisContext): readonly MetricVerdict[] => {
   const scoredMetrics = inputs.map((input) => scoreMetricEvidence(input, context));
@@ -184,10 +184,13 @@ const classifyMetricSlowdown = (
 };
 
 /**
- * True if the version under test is significantly above the ceiling, and the reference version was above it over the
- * same time. A reference with little traffic may be below it by chance. So until the maximum hold time has elapsed,
- * this is also true while the version under test is not clearly worse than the reference. Without that, a shared
- * incident (8 times the failures for 60s at 10 requests/s) rolled back one of nine good releases.
+ * True if a breach of the user's `ceiling` affects both versions: the version under test is significantly above it, and
+ * the reference version was above it over the same time.
+ *
+ * A reference version with little traffic may stay below the ceiling by chance. Until the maximum hold time has
+ * elapsed, the breach therefore also counts as shared while the version under test is not clearly worse than the
+ * reference. Without this rule, a shared incident (8 times the failures for 60s at 10 requests/s) rolled back one of
+ * nine good releases.
  */
 const areBothVersionsAboveCeiling = (
   evidence: Evidence,
@@ -207,12 +210,16 @@ const areBothVersionsAboveCeiling = (
   return !isHeldLongEnough && relativeScore < judgement.holdOdds;
 };
 
-/** If stable's failure ratio is this high, no version can be shown to be worse. */
+/**
+ * From this failure ratio on, a version counts as failing every request. If stable fails this often, no canary can be
+ * shown to be worse by comparison.
+ */
 const TOTAL_FAILURE_RATIO = 0.9;
 
 /**
- * If stable fails every request, only the ceiling can show whether the canary fixes it. A shared incident only excuses
- * the canary until the maximum hold time has elapsed.
+ * True if the canary still fails nearly every request after the maximum hold time. A breach of the `ceiling` that
+ * stable shares then stops excusing the canary. If stable also fails every request, only the ceiling can show that the
+ * canary does not fix it.
  */
 const isCanaryStillFailingEverything = (
   { bound, evidence: { subject } }: EvidenceStream,

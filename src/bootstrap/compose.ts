@@ -75,7 +75,10 @@ export interface RunIds {
   readonly rolloutId: string;
 }
 
-/** Builds the `Host` through which commands access the front end's log, files, identity and reporters. */
+/**
+ * Builds the `Host`, through which a command accesses the log, files, identity and reporters of the GitHub Action or
+ * the CLI.
+ */
 export const createCommandHost = (
   run: Invocation,
   reporting: ReportingContext,
@@ -126,8 +129,8 @@ export const createCommandAdapters = (
     workload: WORKLOADS.find(({ name }) => name === spec.workload) ?? deploymentWorkload,
     workloads: WORKLOADS,
     controllers: EXTERNAL_CONTROLLERS,
-    // The watchdog's settings come from the inputs and never from the saved state, which more people may be able to
-    // write.
+    // The watchdog Job's settings come from the inputs and never from the rollout's saved state, because people who
+    // cannot change the workflow may be able to write that state.
     watchdog: createJobWatchdog(spec.watchdog ?? null),
     jobs: spec.jobs ?? [],
     load: createLoadSender(spec.load ?? null, { cluster, http: createHttpClient({ environment: run.environment }) }),

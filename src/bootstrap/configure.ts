@@ -71,8 +71,9 @@ export const ADAPTER_CATALOG: AdapterCatalog = {
 };
 
 /**
- * Parses the configuration. If it is invalid for this action's own rollout, it is parsed again for Flagger or Argo
- * Rollouts, because only the cluster shows which of them runs the release.
+ * Parses the configuration. If it is invalid for a rollout that this action runs itself, it is parsed again as for
+ * Flagger or Argo Rollouts. It may still be valid for them, and only the cluster shows whether one of them runs the
+ * release.
  */
 export const loadConfiguration = (run: Invocation): ConfigResult => {
   const nativeResult = loadConfigurationForMode(run, 'own');

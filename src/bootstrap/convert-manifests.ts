@@ -1,5 +1,5 @@
-// Uses kubectl or Helm to convert manifests that the built-in parser rejects. The config layer is pure and cannot run
-// programs, so the configuration is parsed twice.
+// Uses kubectl or Helm to convert manifests that the built-in parser rejects. The code that parses the configuration
+// cannot run programs, so it is called twice: once to find those manifests, and again with their conversions.
 
 import type { ConfigResult } from '../config/read.ts';
 import type { Conversions } from '../kube/manifests/read.ts';

@@ -1,4 +1,4 @@
-// The types that a front end, the GitHub Action or the CLI, passes to their shared code.
+// The types that the GitHub Action and the CLI pass to the code that they share.
 import type { RunContext } from '../github/context.ts';
 import type { UnsentReports } from '../github/outbox.ts';
 import type { createClusterClient } from '../kube/client/cluster.ts';
@@ -30,7 +30,7 @@ export interface Invocation {
   /** Masks secrets that are obtained at run time, such as exchanged OIDC tokens, in all further output. */
   readonly mask: (secrets: readonly string[]) => void;
   /**
-   * Saves the state that the action's post step needs if this process is killed. Unset if the front end has no post
+   * Saves the state that the action's post step needs if this process is killed. Unset in the CLI, which has no post
    * step.
    */
   readonly post?: {

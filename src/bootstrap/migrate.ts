@@ -104,8 +104,8 @@ const getActionReference = ({ environment }: Invocation): string => {
 
 export const runMigrateCommand = async (run: Invocation): Promise<Result<MigrationResult, RunOutcome>> => {
   const { values, unknown } = run.inputs;
-  // The config file is ignored, because it belongs to an already migrated release, and its `deployment` would filter
-  // out all others.
+  // `migrate` ignores the config file. That file belongs to an already migrated release, and its `deployment` key would
+  // exclude every other Deployment from the migration.
   const config = parseConfigToSpec({ inputs: values, unknownInputs: unknown, file: null }, ADAPTER_CATALOG);
   for (const finding of config.warnings) {
     if (finding.severity === 'note') run.log.headline(formatFindingWithPosition(finding));

@@ -37,8 +37,8 @@ export interface ReportingContext {
   readonly notifier: ReturnType<typeof createRunNotifier>;
   readonly github: GitHubClient | null;
   /**
-   * The time limits for GitHub API calls. Code that blocks the job on GitHub runs inside `during`, which applies
-   * shorter limits.
+   * The time limits for GitHub API calls. Code that makes the job wait for GitHub runs inside `withShortTimeouts`,
+   * which applies shorter limits.
    */
   readonly timeouts: GitHubTimeouts;
   readonly settings: Settings;
@@ -58,8 +58,8 @@ const buildReportSettings = (
   spec: Spec | ControlSpec | null,
   clusterLabel: ClusterLabel,
 ): ReportSettings => {
-  // If the configuration was rejected, reports use the raw input. An invalid name may be a misplaced secret, so it is
-  // redacted.
+  // If the configuration was rejected, reports take the namespace and Deployment name from the raw inputs. A value that
+  // is not a valid name may be a misplaced secret, so it is redacted.
   const getRedactedInput = (name: string): string | null => {
     const value = run.inputs.values[name];
     if (value === undefined) return null;
@@ -160,8 +160,9 @@ const createRunNotifier = (
   });
 
 /**
- * Reports a rollout that this job does not run, and returns true if that succeeded without warnings. It uses separate
- * reporters, because the job's own reporters replace a pending update with a newer one, and are not awaited.
+ * Reports to GitHub on a rollout that this job does not run, and returns true if that succeeded without warnings. The
+ * job's own reporters cannot be used: they could replace this report with a newer update before sending it, and are not
+ * awaited.
  */
 export const reportOtherRollout = async (
   run: Invocation,
@@ -175,8 +176,8 @@ export const reportOtherRollout = async (
     isComplete = false;
     run.log.warning(text);
   };
-  // OpenTelemetry is disabled here, because the job's own reporters send the notifications. A warning about its
-  // environment variables must not count as a failed GitHub report.
+  // These extra reporters only write to GitHub, so OpenTelemetry is disabled for them. A warning about its environment
+  // variables would otherwise count as a failed GitHub report.
   const environment = { ...run.environment, OTEL_SDK_DISABLED: 'true' };
   const reporting = createReportingContext({ ...run, environment, log: { ...run.log, warning } }, settings, spec);
   reporting.onConnected(cluster);

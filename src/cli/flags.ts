@@ -10,7 +10,7 @@ import { ok, problem, type Result } from '../util/units.ts';
 
 export type ParsedOptions = Readonly<Record<string, unknown>>;
 
-/** These inputs are global flags, whose help text uses kubectl's terms. */
+/** The inputs that the CLI offers as global flags, with help texts in kubectl's terms. */
 const KUBECTL_INPUTS = ['namespace', 'context', 'kubeconfig'];
 const FLAG_INPUTS = INPUTS.filter(({ name }) => name !== 'command');
 
@@ -41,7 +41,7 @@ const hasFileFlag = ({ name, secret, type }: InputDefinition): boolean =>
 const formatInputHelp = ({ description, default: fallback, actionDefault, allowed, type }: InputDefinition): string => {
   const sentences = [description];
   if (type === 'choice' && allowed !== null) sentences.push(`One of: ${allowed.join(', ')}.`);
-  // The help omits an `actionDefault`, because only the GitHub runner applies it.
+  // The CLI's help omits a default that is set in action.yml, because only the GitHub runner applies it.
   if (fallback !== null && actionDefault === null) sentences.push(`Default: ${fallback}.`);
   return sentences.join(' ').replaceAll('`', '');
 };
@@ -90,7 +90,10 @@ const stringifyFlagValue = (value: unknown): string | undefined => {
   return Array.isArray(value) ? value.join('\n') : String(value);
 };
 
-/** Error messages do not include the path, because the user may have passed the secret itself by mistake. */
+/**
+ * Reads the file that a flag names, or stdin for `-`. Error messages do not include the path, because the user may have
+ * passed a secret itself instead of its file's path.
+ */
 const readFlagFile = (flag: string, path: string): Result<string, string> => {
   try {
     const text = decodeUserFile(readFileSync(path === '-' ? 0 : path));
@@ -140,7 +143,8 @@ const resolveInputPaths = (
   text: string,
   workspace: string,
 ): readonly string[] | null => {
-  // `--from cluster` is a keyword and `--from ./cluster` is a folder. Neither is rewritten, so that they stay distinct.
+  // For `--from`, `cluster` is a keyword and `./cluster` is a folder. Both are left as typed, because normalising the
+  // path would turn the folder into the keyword.
   if ((type !== 'path' && !PATH_LIST_INPUTS.includes(name)) || (name === 'from' && /^(\.\/)?cluster\/?$/i.test(text)))
     return null;
   return text

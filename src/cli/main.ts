@@ -4,8 +4,8 @@ import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { runCli } from './program.ts';
 
-// The package root is two levels above both src/cli and dist/cli. The path of package.json is computed, because the
-// bundler would copy a file whose path it can resolve.
+// The package root is two levels above both src/cli and dist/cli. The name `package.json` is assembled at run time,
+// because the bundler would copy the file into the bundle if it could resolve the path.
 const packageRoot = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 const { version } = JSON.parse(readFileSync(join(packageRoot, ['package', 'json'].join('.')), 'utf8')) as {
   version: string;

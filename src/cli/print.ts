@@ -59,7 +59,10 @@ export const formatTerminalReport = (
   return hiddenTitles.length > 0 && canRepeat ? `${text}\n\n--verbose also prints: ${hiddenTitles.join(', ')}` : text;
 };
 
-/** Saves the full report to a file, because a rollout cannot be repeated with `--verbose`, and its pods are gone. */
+/**
+ * Saves the full report to a file. The terminal shows all of it only with `--verbose`, and a finished rollout cannot be
+ * repeated with that flag, nor can its deleted pods be inspected.
+ */
 export const saveFullReport = async (
   cli: CliContext,
   runResult: JobResult,

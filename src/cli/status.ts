@@ -75,7 +75,8 @@ const createStatusPrinter = (
 };
 
 /**
- * Polls the rollouts until Ctrl-C. A failed poll is only a warning, because the API server responded to the first poll.
+ * Polls the rollouts until Ctrl-C. A failed poll is only a warning: the first poll succeeded, so the failure is
+ * probably temporary.
  */
 const watchRollouts = async (
   cli: CliContext,

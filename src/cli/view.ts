@@ -132,7 +132,10 @@ const buildPodRows = ({ observation, pods }: Rollout): readonly TableRow[] => {
   return [readyRow, { cells: ['restarts', ...VERSIONS.map((version) => `${pods[version].restarts}`)] }];
 };
 
-/** A value column fits `0.089% (8/9,000)`, so that the columns do not shift as the counts grow. */
+/**
+ * The minimum width of the live view's canary and stable columns. It fits `0.089% (8/9,000)`, so that the columns do
+ * not shift as the counts grow.
+ */
 const VALUE_COLUMN_WIDTH = 16;
 
 const formatComparisonTable = (title: string, rows: readonly TableRow[], paint: Colorize): readonly string[] => {

@@ -51,8 +51,8 @@ const createApplicationLogger =
     log({ at: clock.now(), group: 'Application', level, text });
 
 /**
- * Loads the Helm chart or the manifests, and adds their digest to the spec. The digest identifies whether an open
- * rollout is the same release.
+ * Loads the Helm chart or the manifests, and adds their digest to the spec. Comparing digests shows whether an open
+ * rollout is releasing the same version.
  */
 export const loadApplication = async (input: ApplicationInput, namespace: string): Promise<Result<Spec, JobResult>> => {
   const { spec, files } = input;
@@ -77,8 +77,8 @@ export const loadApplication = async (input: ApplicationInput, namespace: string
     const history = await helm.value.readHistory();
     if (!history.ok) return reject([history.problem]);
     isFirstInstall = history.value.length === 0;
-    // Reading the deployed revision registers its secrets for masking, because Helm's error may quote a value that
-    // `--reuse-values` takes from it.
+    // The deployed Helm revision is read only so that its secrets are masked in the log. With `--reuse-values`, Helm's
+    // error messages may quote values from that revision.
     const deployedRevision = history.value.findLast(({ status }) => status === 'deployed');
     if (deployedRevision !== undefined) await files.readRevision(helm.value, deployedRevision.number);
   }

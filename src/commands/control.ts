@@ -144,7 +144,10 @@ const buildAlreadyPromotedResult = ({ input }: CommandContext): JobResult => {
   return toJobResult({ kind: 'unchanged', reason, subject: buildControlSubject(input), findings: [] });
 };
 
-/** A newer workflow run is allowed to abort a halted rollout, because its release would end that rollout anyway. */
+/**
+ * True if the open rollout belongs to another workflow run, so that this job's command must not act on it. As an
+ * exception, a newer run may abort a halted rollout, because its own release would end that rollout anyway.
+ */
 const isRolloutOfAnotherRun = ({ run, name }: CommandContext, { plan, phase }: Rollout): boolean =>
   isCommandForAnotherRollout(run, plan.run) &&
   !(name === 'abort' && phase === 'halted' && classifyRunOrder(run, plan.run) === 'in-order');
@@ -164,8 +167,8 @@ const formatNoRolloutMessage = ({ namespace, deployment }: OpenRollout): string 
   `No rollout of ${namespace}/${deployment} is in progress. To undo a promoted release, run \`command: rollback\``;
 
 /**
- * Returns the reason why the command cannot be passed to the run that holds the lock, or null if it can. The rollout's
- * progress is not checked, because the holder's state is newer than the saved one.
+ * Returns the reason why the command cannot be passed to the run that holds the lock, or null if it can. Whether the
+ * rollout's current phase allows the command is left to that run, because its state is newer than the saved one.
  */
 const findHandOverRejectionReason = (commandContext: CommandContext, rollout: Rollout): string | null => {
   const { mayNotSteer, spec } = commandContext.input;
@@ -236,7 +239,10 @@ const RESPONSE_POLL_INTERVAL_MS: Ms = 500;
  * a takeover is attempted.
  */
 const HOLDER_RESPONSE_TIMEOUT_MS: Ms = 6_000;
-/** This timeout must cover a takeover, which watches a dead holder's Lease for 30s. */
+/**
+ * The total time to wait for a command to be applied. It must be long enough to take over from a dead lock holder,
+ * which means watching its Lease for 30s.
+ */
 const COMMAND_TIMEOUT_MS: Ms = 90_000;
 
 const passCommandToLockHolder = async (commandContext: CommandContext): Promise<JobResult> => {
@@ -300,7 +306,10 @@ const buildCommandAcceptedResult = ({ target }: CommandContext, rollout: Rollout
     failed: false,
   });
 
-/** `isPending` means that the command is already stored in the cluster, where the takeover will find it. */
+/**
+ * Takes the rollout's lock, applies the command in this job, and runs the rollout. `isPending` is true if the command
+ * is already stored in the cluster, and so need not be passed again.
+ */
 const takeOverAndApplyCommand = async (commandContext: CommandContext, isPending = false): Promise<JobResult> => {
   const { input, target, store } = commandContext;
   const deps = { ...input, store };
@@ -317,7 +326,10 @@ const takeOverAndApplyCommand = async (commandContext: CommandContext, isPending
   return runRolloutToEnd(deps, takeover.context, takeover.rollout, takeover.first);
 };
 
-/** If no run controls the rollout, `pause` samples the metrics once and then leaves the rollout paused. */
+/**
+ * Decides what this job does with its command after taking over a rollout that no run controls. For `pause`, it samples
+ * the metrics once and then leaves the rollout paused.
+ */
 const chooseCommandTakeoverAction = (
   commandContext: CommandContext,
   saved: Rollout,

@@ -1,5 +1,5 @@
-// The entry points for the front ends. Each dispatches to the built-in reconciler, or to the external controller
-// (Flagger or Argo Rollouts) that owns the workload.
+// The command entry points for the GitHub Action and the CLI. Each dispatches to the built-in reconciler, or to the
+// external controller (Flagger or Argo Rollouts) that owns the workload.
 
 import { NO_METRICS_WARNING_TEXT } from '../config/release/external-controller.ts';
 import { sendCommandToController } from '../controllers/commands.ts';
@@ -28,7 +28,10 @@ import { type ReleaseInput, recoverEarlierRuns, runCanaryRelease } from './relea
 import { runStatusCommand } from './status.ts';
 import { runSweepCommand } from './sweep.ts';
 
-/** The adapters that the front end chose to implement the ports. */
+/**
+ * The implementations that the GitHub Action or the CLI supplies to a command, such as the routers, the metrics
+ * provider and the state store.
+ */
 export interface Adapters
   extends Omit<JobDependencies, 'holder' | 'cancelled' | 'log' | 'onLocked' | 'progress' | 'watch' | 'notifier'>,
     Pick<ControlInput, 'openStateStore' | 'listOpen'>,
@@ -36,7 +39,10 @@ export interface Adapters
   readonly controllers: readonly ExternalController[];
 }
 
-/** This value is saved instead of a lock holder for a release run by an external controller, which takes no lock. */
+/**
+ * The post step's saved state holds this value instead of a lock holder if Flagger or Argo Rollouts runs the release,
+ * because such a release takes no lock.
+ */
 const FOLLOWED_RELEASE_HOLDER = 'follows';
 
 const buildCommandDependencies = (
@@ -144,7 +150,10 @@ const runControllerOnlyRelease = async (
   return withPermissionAdvice(host, requested, namespace, unread, rejection);
 };
 
-/** The `metrics-not-configured` warning is logged late, so that an external controller's release omits it. */
+/**
+ * Logs the `metrics-not-configured` warning. It is held back until it is known that neither Flagger nor Argo Rollouts
+ * runs the release, because they do their own analysis.
+ */
 const warnIfNoMetrics = (host: Host, { metrics, load, surroundings }: Spec): void => {
   if (metrics.length > 0 || load || isListedInAllowInput('metrics-not-configured', surroundings.allow)) return;
   host.log.warning(NO_METRICS_WARNING_TEXT);
@@ -154,8 +163,10 @@ const withRoleAdvice = (input: ReleaseCommandInput, namespace: string, result: J
   withApplicationRoleAdvice({ ...input, namespace, now: input.clock.now(), signal: input.cancelled }, result);
 
 /**
- * Adds the RBAC permissions whose absence may explain a rejection: those to detect an external controller, or else
- * those of the application. Also warns of missing metrics, unless an undetected controller may analyse the canary.
+ * Adds the missing RBAC permissions that may explain a rejected release. These are the permissions to detect Flagger or
+ * Argo Rollouts, or else those for the Helm chart or the manifests.
+ *
+ * Also warns if no metrics are configured, unless an undetected Flagger or Argo Rollouts may be analysing the canary.
  */
 const withPermissionAdvice = async (
   host: Host,

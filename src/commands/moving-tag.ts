@@ -77,7 +77,10 @@ const buildReleaseSubject = (input: ReleaseInput): ReleaseSubject => ({
 const logTagResolution = ({ log, clock }: ReleaseInput, text: string): void =>
   log({ at: clock.now(), group: 'Resolve the image tag', level: 'info', text });
 
-/** A cancellation takes precedence over the findings, because it makes the pending API calls fail. */
+/**
+ * Builds the rejection of a release. A cancelled run is reported as cancelled and not with its findings, because
+ * cancelling makes pending API calls fail, which would give misleading findings.
+ */
 const buildRejectedResult = (input: ReleaseInput, findings: readonly Finding[]): JobResult => {
   const subject = buildReleaseSubject(input);
   if (!input.cancelled.aborted) return toJobResult(buildRejectionFromFindings(findings, subject));
@@ -106,7 +109,10 @@ const buildStableNotPinnedFinding = (input: ReleaseInput, { image }: MovingTag, 
     `${advice} Or deploy the new build once without a canary: \`kubectl -n ${buildStableDeploymentRef(input).namespace} set image deployment/${input.spec.deployment} CONTAINER=NAME@sha256:…\`.`,
   );
 
-/** Returns a finding if this run must not trigger the rolling update that pinning stable would cause. */
+/**
+ * Returns a finding if stable cannot safely be pinned to its image digest, which causes a rolling update. That is the
+ * case with `until: promotion`, or if stable's update strategy would stop all pods at once.
+ */
 const checkStableCanBePinned = (input: ReleaseInput, { stable }: DigestPullContext, tag: MovingTag): Finding | null => {
   if (input.spec.conduct.until?.kind === 'promotion')
     return buildStableNotPinnedFinding(
@@ -120,7 +126,10 @@ const checkStableCanBePinned = (input: ReleaseInput, { stable }: DigestPullConte
   return buildStableNotPinnedFinding(input, tag, why, 'Set maxUnavailable: 0 and maxSurge: 1.');
 };
 
-/** Returns null if stable needs no pin, because it is already pinned or runs the build that the tag points to. */
+/**
+ * Plans pinning stable's image to the digest that it runs now. Returns null if stable is already pinned, or runs the
+ * build that the tag points to.
+ */
 const planStableDigestPin = async (
   input: ReleaseInput,
   pullContext: DigestPullContext,
@@ -224,7 +233,10 @@ export const resolveMovingTags = async (input: ReleaseInput): Promise<Result<Res
   return ok(resolved);
 };
 
-/** Drops the warning that a tag may have been pushed again if every moving tag was resolved and has not moved. */
+/**
+ * Removes the warning that a tag such as `latest` may hold an unreleased build, if every such tag was resolved and
+ * still points to the build that stable runs.
+ */
 export const withoutMovingTagWarning = ({ input, unmoved }: ResolvedTags, result: JobResult): JobResult => {
   const { outcome } = result;
   const movingImages = listRequestedImages(input.spec).filter(hasMovingTag);
@@ -234,7 +246,10 @@ export const withoutMovingTagWarning = ({ input, unmoved }: ResolvedTags, result
   return { ...result, outcome: { ...outcome, findings } };
 };
 
-/** Pins stable with a single patch. If the run is killed afterwards, stable still runs the same build as before. */
+/**
+ * Pins stable's images to the digests that they run, and waits for the rolling update. A single patch is used, and it
+ * does not change the build, so a run that is killed afterwards does no harm.
+ */
 const applyStablePinsAndWait = async (
   input: ReleaseInput,
   pins: readonly StablePin[],

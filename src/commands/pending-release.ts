@@ -1,5 +1,5 @@
-// A Helm release with a pending revision cannot even be rendered, so the pending revision is recovered before anything
-// else.
+// Helm cannot even render an upgrade while the release has a pending revision, so that revision is recovered before
+// anything else.
 
 import { createObjectRef, DEPLOYMENT } from '../kube/objects/objects.ts';
 import type { ReleaseSubject } from '../model/outcome.ts';
@@ -43,7 +43,8 @@ const isRevisionStartedByAction = async (
 ): Promise<boolean> => {
   const stable = await cluster.read(createObjectRef(DEPLOYMENT, namespace, spec.deployment), createApiTimeoutSignal());
   if (isRevisionStartedByThisAction(stable.kind === 'ok' ? stable.value : null, pendingRevision)) return true;
-  // A first install has no Deployment to annotate, so its only trace is the lock that it left behind.
+  // The action recognises its own pending Helm revision by an annotation on the Deployment. A first install has no
+  // Deployment to annotate, so its only trace is the lock that it left behind.
   const state = await store.load(createApiTimeoutSignal());
   return pendingRevision.number === 1 && state.kind === 'none' && state.lock !== null;
 };

@@ -19,8 +19,9 @@ export const listAllReleasePermissions = async (input: PermissionsInput): Promis
 };
 
 /**
- * Adds a Role with all required permissions to a rejection. An application is loaded before the pre-flight checks, so
- * its first forbidden request would otherwise hide the other missing permissions.
+ * Adds a Role with all required RBAC permissions to the rejection of a Helm or manifest release. The chart or manifests
+ * are loaded before the pre-flight checks, so the user would otherwise see only the first forbidden request, and not
+ * the other missing permissions.
  */
 export const withApplicationRoleAdvice = async (input: PermissionsInput, result: JobResult): Promise<JobResult> => {
   const { outcome } = result;

@@ -162,8 +162,8 @@ const chooseTakeoverAction = (input: RecoveryInput, saved: Rollout, isRevertToSt
 };
 
 /**
- * Only a later job of the same workflow run may continue past a gate, because only that job has passed the workflow's
- * approvals or tests.
+ * True if this is a later job of the workflow run that started the rollout. Only such a job may continue a rollout that
+ * `until` paused, because only it has passed the workflow's approvals or tests.
  */
 const isLaterJobOfSameRun = (run: RunInfo, originalRun: RunInfo): boolean =>
   originalRun.order === undefined

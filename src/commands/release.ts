@@ -113,7 +113,8 @@ export const recoverEarlierRuns = (input: ReleaseInput): Promise<RecoveryResult>
 
 /**
  * Runs the pre-flight checks, takes the lock, reconciles the rollout to its end, and cleans up. Expected failures are
- * returned as outcomes, not thrown. `recovery` saves the first attempt from repeating `recoverEarlierRuns`.
+ * returned as outcomes, not thrown. If the caller has already run `recoverEarlierRuns`, it passes the result as
+ * `recovery`, so that the first attempt does not repeat it.
  */
 export const runCanaryRelease = (input: ReleaseInput, recovery?: RecoveryResult): Promise<JobResult> =>
   retryDuringApiOutage(
@@ -150,8 +151,8 @@ const attemptRelease = async (input: ReleaseInput, earlierRecovery?: RecoveryRes
     const text = 'The workflow run was cancelled before anything was changed';
     return toJobResult(buildRejection('cancelled', text, subject));
   }
-  // If another run started a rollout meanwhile, its objects may have skewed the checks. Starting over reports that run
-  // as the real cause.
+  // If another run started a rollout meanwhile, the pre-flight checks may have seen its objects and reached a wrong
+  // result. Starting over waits for that run, or reports it as the real cause.
   const mayBeSkewed = preflight.kind !== 'ready' && preflight.kind !== 'first';
   if (mayBeSkewed && (await hasAnotherRolloutStarted(input))) return attemptRelease(input);
   if (preflight.kind === 'rejected') {
@@ -233,7 +234,10 @@ type ReleaseLockResult =
   | { readonly kind: 'start-over' }
   | { readonly kind: 'rejected'; readonly rejection: RunOutcome };
 
-/** Takes the Deployment's lock. With a `turn`, the lock is released again if a related rollout has started or ended. */
+/**
+ * Takes the Deployment's lock. If `turn` is set, the lock is released again when a rollout of another Deployment in the
+ * same Helm release or manifests has started or ended since that snapshot.
+ */
 const acquireReleaseLock = async (
   input: ReleaseInput,
   namespace: string,

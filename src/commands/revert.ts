@@ -1,5 +1,5 @@
-// Detects a release of the version that stable already runs, while the rollout of another version is waiting for its
-// deploy step.
+// Detects a revert: a release of the version that stable still runs, while another version's rollout is paused at
+// `until: promotion` and waits for the user's own step to deploy it.
 
 import type { RunInfo } from '../model/plan.ts';
 import type { Rollout } from '../model/rollout.ts';
@@ -14,7 +14,10 @@ interface RevertInput extends Pick<JobDependencies, 'cluster' | 'workload' | 'ca
   readonly run: RunInfo;
 }
 
-/** Returns false if stable cannot be read. The release then waits for the deploy step, as any other release does. */
+/**
+ * True if this release asks for the version that stable still runs, while the open rollout waits for the user's own
+ * deploy step. Returns false if stable cannot be read, and the release is then treated like any other.
+ */
 export const isRevertToStableVersion = async (
   { cluster, workload, cancelled, spec, run }: RevertInput,
   openRollout: Rollout,

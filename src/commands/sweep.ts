@@ -34,7 +34,8 @@ const MAX_CONCURRENT_SWEEPS = 8;
  * analysed over the time since its last poll, and ends when its hold expires. A rollout that a run controls is left
  * alone, as is a halted rollout that still serves its users.
  *
- * Stored requests are never replayed. Every write is planned again from names and kinds.
+ * A sweep never sends a Kubernetes API request that it read from the saved state. It builds every write again from the
+ * saved names and kinds.
  */
 export const runSweepCommand = async (input: ControlInput): Promise<JobResult> => {
   const targets = await listTargetRollouts(input);
@@ -77,7 +78,8 @@ const recoverRolloutIfOrphaned = async (input: ControlInput, target: OpenRollout
     const { finishedAt } = initialEntry.rollout;
     const haltedAction = await findHaltedRolloutAction(deps, initialEntry.rollout);
     if (haltedAction === null) return { ...initialEntry, ...HALTED_ENTRY_FIELDS };
-    // The action applies only if no other run has changed the halted rollout before this sweep gets the lock.
+    // The recovery that was chosen for the halted rollout is only carried out if no other run changes that rollout
+    // before this sweep gets the lock.
     chooseAction = (saved) => (saved.finishedAt === finishedAt ? haltedAction : chooseSweepAction(saved));
   }
 
@@ -124,8 +126,8 @@ const createRolloutPrefixedLog =
     log({ ...entry, group: 'Sweep', text: `${namespace}/${deployment}: ${entry.text}` });
 
 /**
- * After the point of no return, a halted rollout is served by the healthy version. Retrying automatically would send
- * users to the unhealthy version again.
+ * True if a rollout halted after stable's update had begun. The healthy version is then serving the users, and an
+ * automatic retry would send them to the unhealthy version again.
  */
 const needsManualAction = ({ phase, committedAt }: Rollout): boolean => phase === 'halted' && committedAt !== null;
 
@@ -159,8 +161,8 @@ const isStableRunningHotfix = ({ plan, observation }: Rollout, stable: VersionSt
 };
 
 /**
- * A sweep acts on a halted promotion only if a command is pending, stable has a hotfix, or the serving version has no
- * ready pods. Returns null otherwise.
+ * Chooses what a sweep does with a rollout that halted during its promotion. It acts only if a command is pending, a
+ * hotfix was deployed to stable, or the version that serves the users has no ready pods. Returns null otherwise.
  */
 const findHaltedRolloutAction = async (
   input: ControlInput & { readonly store: StateStore },

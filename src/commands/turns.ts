@@ -1,6 +1,6 @@
-// Serialises runs for the same Helm release or manifest folder, even if they name different Deployments. Each run also
-// writes the other's Deployment, so it waits while that Deployment is locked. Both check again after taking their own
-// lock, and back off if they collide.
+// Makes runs for the same Helm release or manifest folder take turns, even if they name different Deployments. Such a
+// run also writes the other runs' Deployments, so it waits while any of them is locked. Each run checks again after
+// taking its own lock, and backs off if another run did the same.
 
 import {
   createObjectRef,
@@ -31,7 +31,10 @@ export interface TurnInput extends Pick<JobDependencies, 'cluster' | 'clock' | '
 /** A snapshot of the application's other Deployments, taken when this run was allowed to proceed. */
 export interface Turn {
   readonly others: readonly ObjectRef[];
-  /** The versions of Leases whose runs died before saving any state. This run does not wait for them again. */
+  /**
+   * The UID and resourceVersion of each Lease whose run died before saving any state. This run does not wait for those
+   * Leases again.
+   */
   readonly deadLeases: ReadonlySet<string>;
   /** This value changes whenever a release of one of the other Deployments is promoted. */
   readonly fingerprint: string;
@@ -48,8 +51,8 @@ interface BlockingRollout {
 
 const POLL_INTERVAL_MS: Ms = 2_000;
 /**
- * A Lease that is not renewed for this long counts as dead. It lasts 30s, and a re-run of the other job needs as long
- * again to take it over.
+ * Another run's Lease counts as dead if it is not renewed for this long. The Lease lasts 30s, and a re-run of that job
+ * needs another 30s to take it over.
  */
 const LEASE_STALE_AFTER_MS: Ms = 60_000;
 
@@ -67,7 +70,8 @@ export const listOtherDeployments = (
     .filter((ref) => ref.namespace !== namespace || ref.name !== ownName);
 
 /**
- * A rollout that changes only `image` does not block this run. It may even be waiting for this run as its deploy step.
+ * Returns another Deployment's rollout if this run must wait for it, or null. A rollout that changes only `image` does
+ * not block this run. With `until: promotion`, it may even be waiting for this run to deploy the new version.
  */
 const readBlockingRollout = async (
   { cluster, openStateStore }: TurnInput,
@@ -166,7 +170,10 @@ export const areRelatedRolloutsUnchanged = async (
   (await findBlockingRollout(input, others, deadLeases)) === undefined &&
   (await readReleaseRecordFingerprint(input, others)) === fingerprint;
 
-/** Colliding runs back off for different times, ranked by the names of their Deployments. */
+/**
+ * Waits after two runs of one application took their locks at the same time. Each run waits for a different time, by
+ * the sort order of its Deployment's name, so that they do not collide again.
+ */
 export const backOffAfterLockCollision = async (
   { clock, cancelled, spec }: TurnInput,
   { others }: Turn,

@@ -54,7 +54,8 @@ export const selectBlockingIssues = (
 };
 
 /**
- * `sweep` in one namespace is as strict as a command on one rollout, because unlike `status` it changes the cluster.
+ * Returns the scope of a command, which decides which configuration errors stop it. `sweep` in one namespace is checked
+ * as strictly as a command on one rollout, because unlike `status` it changes the cluster.
  */
 const getCommandScope = (reader: ConfigReader, command: ControlSpec['command']): CommandScope => {
   if (targetsAllNamespaces(reader, command)) return 'all-namespaces';
@@ -63,7 +64,8 @@ const getCommandScope = (reader: ConfigReader, command: ControlSpec['command']):
 
 /**
  * Returns true if a configuration error could make an urgent command, such as `abort`, target the wrong rollout. A
- * misspelt name is treated as its closest match, and config file keys that an input overrides are ignored.
+ * misspelt input or key is treated as the closest valid name. An error in a config file key does not count if an input
+ * overrides that key.
  */
 const affectsCommandTarget = (at: Position, configSources: ConfigSources, scope: CommandScope): boolean => {
   const isInputSet = (name: string): boolean => configSources.inputs.includes(name);
@@ -86,8 +88,8 @@ const guessTopLevelKey = (path: string): string | null => {
 };
 
 /**
- * Returns true for an error about `environment`. The intended environment may name a different Deployment than the top
- * level of the config file.
+ * Returns true for an error about `environment`. Such an error can make a command target the wrong rollout, because the
+ * intended environment may name a different Deployment than the top level of the config file.
  */
 const affectsEnvironmentSelection = ({ file, path }: Position, isInFile: boolean): boolean => {
   const name = isInFile ? (path.split('.')[0] ?? '') : file;

@@ -42,8 +42,8 @@ export interface ConfigFile {
 
 export interface ConfigFileResult {
   /**
-   * Null if the config file is not valid YAML, lacks the requested environment, or has `services` of which none is
-   * selected.
+   * The config file's content after its overrides are applied. Null if the file is not valid YAML, lacks the requested
+   * environment, or has `services` of which none is selected.
    */
   readonly tree: MapTree | null;
   readonly issues: readonly ConfigFinding[];
@@ -207,8 +207,9 @@ const findInvalidKeyProblem = (entry: YamlMapEntry): string | null => {
 };
 
 /**
- * A misspelling of an input that is forbidden in the config file still suggests that input. The user then gets the
- * message that explains why it is forbidden.
+ * Lists the names to suggest for an unknown config file key. If the key differs from an input only in case or
+ * underscores, even inputs that the file may not set are included. After correcting the key, the user then learns why
+ * it is not allowed there.
  */
 const listKeysToSuggest = (key: string): readonly string[] =>
   INPUT_NAMES.some((name) => name.toLowerCase() === key.toLowerCase().replaceAll('_', '-'))

@@ -53,8 +53,8 @@ const UNRELEASED_CHANGE_RULES: readonly string[] = [
 const USE_APPLY_ADVICE = 'To release the whole file, use `apply` instead of `manifest` (docs/guides/apply.md).';
 
 /**
- * Lists the warnings about changes in `manifest` that a successful run did not release. Its other warnings appear only
- * in the log and the job summary.
+ * Lists the warnings that a successful run left changes in `manifest` unreleased. Only these warnings become GitHub
+ * annotations. The run's other warnings appear in the log and the job summary.
  */
 const listUnreleasedChangeFindings = (outcome: RunOutcome): readonly Pick<Finding, 'message' | 'rule'>[] => {
   if (!['promoted', 'paused'].includes(getOutcomeStatus(outcome))) return [];
@@ -74,8 +74,9 @@ const withNextStep = (message: string, nextStepText: string): string =>
 const getNextStepText = (code: ReasonCode): string => getNextStepForReason(code) ?? '';
 
 /**
- * Annotates each configuration error at its position in the config file. An error in an input has no file, so the
- * input's name is the title. The job log shows only the message, so the message includes the position too.
+ * Prints a GitHub annotation for each configuration error, at its position in the config file. An error in an action
+ * input has no file position, so the input's name becomes the annotation's title. The message repeats the position,
+ * because the job log shows nothing else of an annotation.
  */
 const printRejectionAnnotations = (outcome: RunOutcome & { readonly kind: 'rejected' }, print: LinePrinter): void => {
   const configFindings = outcome.findings.filter(hasPosition);

@@ -1,4 +1,5 @@
-// Reads and masks inputs in the first bundle, before @actions/core is loaded. The second bundle uses toolkit.ts.
+// Reads the action's inputs and masks its secrets at start-up, before @actions/core is loaded. Code that is loaded
+// later uses toolkit.ts instead.
 import type { InvocationInputs } from '../../bootstrap/invocation.ts';
 import type { EnvironmentVariables } from '../../ports/host.ts';
 import { formatWorkflowCommand, type LinePrinter } from './workflow-commands.ts';

@@ -7,8 +7,8 @@ import { formatWorkflowCommand, type LinePrinter, toSafeLogLine } from './workfl
 
 export interface ActionLog extends Log {
   /**
-   * Logs a warning, which is also an annotation of the run. GitHub shows ten warnings and ten errors for each step, so
-   * further ones are plain lines.
+   * Logs a warning, which also becomes a GitHub annotation of the run. GitHub shows only ten warnings and ten errors
+   * for each step, so any further ones are printed as plain log lines.
    */
   warning(text: string): void;
   error(text: string): void;
@@ -26,8 +26,8 @@ const MAX_ANNOTATIONS_PER_LEVEL = 10;
  * Creates the job log, with entries in collapsed groups. All text is escaped, so that the runner cannot take it for a
  * workflow command.
  *
- * `redact` removes secrets. The runner masks only whole secrets, and does not mask the raw output that other programs
- * read.
+ * `redact` removes secrets from the text. The runner's own masking is not enough: it misses parts of a secret, and does
+ * not apply to the raw output that other programs read.
  */
 export const createActionLog = (print: LinePrinter, redact: (text: string) => string = (text) => text): ActionLog => {
   const sanitize = (text: string, maxLength?: number): string => toSafeSingleLine(redact(text), maxLength);

@@ -47,8 +47,8 @@ export const describeMissingProviderInputs = (
     : '`store` and its related inputs, with the same `bucket` and `delay` as the release';
 
 /**
- * Returns the delayed metrics provider that counts failed requests, whose last counts are still outstanding at a
- * rollback. Returns null unless all counter metrics use one.
+ * Returns the metrics provider of the error metrics if all of them use one that reports late, and null otherwise. At a
+ * rollback, such a provider has not yet reported the last failed requests.
  */
 export const findDelayedErrorCountProvider = ({ metrics }: Plan): PlannedProvider | null => {
   const counterMetrics = metrics.filter(({ kind }) => kind === 'counted');

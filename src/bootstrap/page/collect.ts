@@ -50,8 +50,8 @@ const toOpenRolloutRow = (entry: RolloutEntry, now: Ms): OpenRolloutSummary => {
 
 const describeStablePodState = (stable: Deployment): string => {
   if (stable.replicas === 0) return ' (no pods)';
-  // Stable is a ReplicaSet if it has no strategy. A ReplicaSet has no pods of another version, so only its ready count
-  // matters.
+  // Stable has no update strategy if it is a ReplicaSet instead of a Deployment. A ReplicaSet has no pods of another
+  // version, so its ready count alone shows whether it is rolled out.
   const isFullyRolledOut =
     Object.keys(stable.strategy).length === 0 ? stable.status.ready >= stable.replicas : isDeploymentRolledOut(stable);
   return isFullyRolledOut ? '' : ' (not fully rolled out)';

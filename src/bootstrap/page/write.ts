@@ -79,8 +79,8 @@ interface StatusPageOptions extends SnapshotSource, PageSettings {
 }
 
 /**
- * The rollout history is only reused for a minute, because a job may write the status page both before and after a
- * release.
+ * The rollout history that was fetched from GitHub is reused for only a minute. A job may write the status page both
+ * before and after a release, and the second page must include that release.
  */
 const HISTORY_CACHE_TTL_MS = 60_000;
 

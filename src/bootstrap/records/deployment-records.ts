@@ -51,8 +51,8 @@ const getReleaseFromRollout = (
 };
 
 /**
- * A first release, or a run that finds nothing to change, also writes a deployment record. Re-running the job therefore
- * makes up for a record that failed.
+ * Returns the release to record in GitHub for a run without a rollout: a first release, or a run that finds nothing to
+ * change. If writing a deployment record failed, re-running the job therefore writes it.
  */
 const getReleaseWithoutRollout = (outcome: RunOutcome, { place, isKnative }: RecordOptions): FinishedRelease | null => {
   if (outcome.kind !== 'unchanged' && !(outcome.kind === 'first-release' && outcome.status === 'promoted')) return null;

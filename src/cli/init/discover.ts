@@ -22,12 +22,18 @@ import { selectDeploymentToRelease, selectImageRepository } from './find-workloa
 import { replaceSecretsInText } from './secret-references.ts';
 import { buildCliPreflightInput, type StopReason } from './shared.ts';
 
-/** This tag replaces the commit's image tag while the configuration is validated. */
+/**
+ * `init` validates the configuration with this image tag, in place of the tag that the workflow derives from each
+ * commit.
+ */
 export const PLACEHOLDER_IMAGE_TAG = 'next';
 
 const MAX_MANIFEST_KIB = 1_024;
 
-/** Reads only the flags. An existing config file is ignored, because `init` is about to replace it. */
+/**
+ * Parses the configuration from the flags of `init` alone. An existing config file is ignored, because `init` is about
+ * to replace it.
+ */
 export const parseConfigFromFlags = (
   { workspace }: CliContext,
   { config: _output, ...values }: InitInputValues,
@@ -137,8 +143,8 @@ const withDiscoveredMetrics = async (
       `${choice.value.why} Releases are rejected until stable has request metrics. --without-metrics omits them`,
     );
   if ('metrics' in values) return ok(valuesWithProvider);
-  // Metrics derived from the app's own counter are also named after a preset, so the preset is tested before it is
-  // used.
+  // The preset's name is taken from the names of the metrics that `preset: auto` found. Metrics derived from the app's
+  // own counter can carry a preset's name too, so that preset is only used if it also returns data.
   let preset = 'auto';
   if (choice.value.hasData && choice.value.preset !== null) {
     const probe = await probeProvider({ ...provider, ...toPresetInput(choice.value.preset) });

@@ -24,8 +24,8 @@ const toPrometheusAddress = (service: KubeObject): string | null => {
   const port =
     ports.find((servicePort) => servicePort.port === 9090 || String(servicePort.targetPort) === '9090') ??
     ports.find((servicePort) => /^(http-)?web$/.test(servicePort.name ?? ''));
-  // A name that ends in `prometheus` is a server whatever its prefix, because the Helm release may be called
-  // `prometheus-operator`.
+  // A Service whose name ends in `prometheus` is a Prometheus server even if the name also contains a word such as
+  // `operator`, because the Helm release may be called `prometheus-operator`.
   const isServer =
     PROMETHEUS_NAME_PATTERN.test(name) && (name.endsWith('prometheus') || !AUXILIARY_SERVICE_PATTERN.test(name));
   return isServer && port !== undefined ? `service://${namespace}/${name}:${port.port}` : null;
@@ -63,7 +63,10 @@ export const discoverPrometheusAddresses = async (
 };
 
 export type MetricsProbeResult =
-  /** `preset` is the preset that `preset: auto` named the metrics after, or null if they are not named after one. */
+  /**
+   * Stable has request metrics. `preset` is the preset whose name `preset: auto` gave to those metrics, or null if
+   * their names match no preset.
+   */
   { readonly hasData: true; readonly preset: string | null } | { readonly hasData: false; readonly why: string };
 
 /** Runs the pre-flight metrics check once, without waiting for new scrapes. */

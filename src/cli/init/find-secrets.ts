@@ -12,8 +12,8 @@ export interface SecretSpan {
 const SECRET_WORD_PATTERN =
   /^(?:\w*pass(?:word|wd|phrase)s?|pass|pwd|\w*tokens?|\w*secrets?|(?:api|access|secret|private)?keys?|credentials?|signature|sig|auth|authorization|jwt|salt|dsn)$/;
 /**
- * A name with one of these words does not hold a secret. `existingSecret` and `secretName` only refer to one, and
- * `topologyKey` is unrelated.
+ * A key whose name contains one of these words is not treated as a secret. For example, `existingSecret` and
+ * `secretName` only refer to a Secret, and `topologyKey` is unrelated.
  */
 const NON_SECRET_WORD_PATTERN =
   /^(?:existing|names?|ref|file|path|url|enabled|type|mode|method|provider|ttl|length|topology|label|annotation|sort|page|cache)$/;
@@ -32,8 +32,9 @@ export const isSecretName = (name: string): boolean => {
 };
 
 /**
- * This character replaces each character of a variable, in inputs that expand variables. In other inputs `$name` is
- * ordinary text.
+ * Before a text is searched for secrets, each character of a variable such as `$name` is replaced with this one, so
+ * that the variable is not taken for a secret. This only applies to inputs that expand variables. In other inputs,
+ * `$name` is ordinary text.
  */
 export const VARIABLE_PLACEHOLDER_CHAR = '\uFFFC';
 
@@ -58,8 +59,8 @@ const URL_INPUT_USER_INFO = /^(?:[a-z]+:\/\/)?(?<value>.+)@/dgi;
 const URL_INPUT_PARAMETER = /[?&](?<name>[^=&]+)=(?<value>[^&#]+)/dg;
 
 /**
- * Wraps the pattern in a lookahead, so that matches may overlap. One value can contain another, as a `body` contains
- * JSON.
+ * Compiles a pattern inside a lookahead, so that its matches may overlap. One `name=value` pair can contain another, as
+ * when a `body` value holds JSON with a password.
  */
 const compileOverlappingRegex = (source: string): RegExp => new RegExp(`(?=${source})`, 'dg');
 
@@ -128,7 +129,8 @@ const withMaskedValues = (
 
 /**
  * Selects how a text is searched for secrets. With `labels`, `name=value` is a label or an image, not a secret. With
- * `url`, the config file's stricter check of parameter names applies.
+ * `url`, the whole text is one URL, and its parameter names get the stricter check for credentials that the config file
+ * uses.
  */
 export type SecretSyntax = 'text' | 'labels' | 'url';
 

@@ -67,8 +67,8 @@ export const selectDeploymentToRelease = async (
 };
 
 /**
- * Uses the container in kubectl's `default-container` annotation, or the container with the Deployment's name.
- * Otherwise the user selects an image.
+ * Selects the image repository to release. The container is the one in kubectl's `default-container` annotation, or
+ * else the one with the Deployment's name. If none matches, the user chooses among the containers' images.
  */
 export const selectImageRepository = async (
   cli: CliContext,

@@ -40,8 +40,8 @@ const tokenizeShellWord = (word: string): readonly ShellToken[] =>
   });
 
 /**
- * Masks a variable, so that it is not taken for a secret. A variable with a default stays readable, because the default
- * may be a secret.
+ * Replaces a shell variable with placeholder characters, so that it is not taken for a secret. A variable with a
+ * default, `${NAME:-value}`, is left as it is, because the default may be a secret.
  */
 const maskVariableToken = ({ text, isVariable }: ShellToken): string =>
   isVariable && !text.includes(':-') ? VARIABLE_PLACEHOLDER_CHAR.repeat(text.length) : text;
@@ -111,7 +111,10 @@ const findSecretsInFlagValue = (flag: string, value: string): readonly SecretSpa
   return findSecretSpans(value, 'text');
 };
 
-/** A flag's value either follows its `=`, or is the next shell word. */
+/**
+ * Finds the secrets in one word of the `helm` command line. The word may be `--flag=value`, or the value of the flag in
+ * `previousWord`.
+ */
 const findSecretsInShellWord = (word: string, previousWord: string): readonly SecretSpan[] => {
   const [prefix = '', flag] = /^(--[\w-]+)=/.exec(word) ?? [];
   if (flag === undefined || previousWord === '--password')
@@ -137,7 +140,10 @@ const replaceSpansWithVariables = (
   return `"${rewritten}"`;
 };
 
-/** `getVariableName` returns the environment variable that replaces the secret with the given label. */
+/**
+ * Replaces each secret in a `helm` command line with an environment variable. `getVariableName` returns the variable's
+ * name for a secret's label, such as `api_key`.
+ */
 export const replaceHelmSecrets = (line: string, getVariableName: (label: string) => string): string => {
   let previousWord = '';
   return line.replace(SHELL_WORD_PATTERN, (word: string, condition?: string, inner = '') => {

@@ -42,7 +42,7 @@ const readDefaultGitBranch = (workspace: string): string => {
       const match = /^ref: refs\/(?:remotes\/origin\/(\S+)|heads\/(main|master|trunk)$)/m.exec(text);
       if (match !== null) return match.slice(1).join('');
     } catch {
-      // The file is missing if the repository has no remote, or if the workspace is not a Git checkout.
+      // A missing ref file is expected if the repository has no remote, or if the workspace is not a Git checkout.
     }
   }
   return 'main';

@@ -18,7 +18,7 @@ const getSecretSyntax = ({ name, type }: InputDefinition): SecretSyntax => {
   return name === 'metrics' || name === 'image' || name === 'followers' || name === 'prune' ? 'labels' : 'text';
 };
 
-/** `getReplacement` returns the text that replaces the secret with the given label. */
+/** Replaces each secret in a text. `getReplacement` returns the replacement for a secret's label, such as `api_key`. */
 export const replaceSecretsInText = (
   text: string,
   syntax: SecretSyntax,

@@ -114,8 +114,8 @@ const usesPlaceholder = (text: string, names: readonly string[]): boolean =>
   findPlaceholders(text).some(({ name }) => names.includes(name));
 
 /**
- * Adds the endpoint to a metric, and reports valid metrics that cannot detect a bad version. A metric may read the same
- * value for canary and stable, unless it compares the two.
+ * Adds a `url` or `external` source to a metric, and reports a metric that cannot detect a bad version. Reading the
+ * same data for canary and stable is only reported if the metric compares the two.
  */
 export const attachMetricEndpoint = (
   metric: ConfiguredMetric,

@@ -62,8 +62,8 @@ export const readWebSource = (reader: ConfigReader): Pick<SourcesSpec, 'web'> =>
 };
 
 /**
- * Rewrites each metric `url` under the `web` base URL as a path, so that a job that resumes the rollout knows that it
- * needs `web` too.
+ * Shortens each metric `url` that starts with the `web` input's base URL to a path. A job that resumes the rollout can
+ * then tell from the saved metric that it needs the `web` input too.
  */
 export const relativiseMetricUrls = (
   reader: ConfigReader,

@@ -31,8 +31,8 @@ export interface EnvironmentSelection {
 }
 
 /**
- * Environment names are compared case-insensitively, like those of GitHub environments, whose name is usually passed
- * in.
+ * Environment names are compared case-insensitively. GitHub does the same for its environments, and the `environment`
+ * input usually holds one of their names.
  */
 export const isSameEnvironmentName = (a: string, b: string): boolean => a.toLowerCase() === b.toLowerCase();
 

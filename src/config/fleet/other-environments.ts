@@ -71,8 +71,8 @@ const listConfigVariants = (
 };
 
 /**
- * Validates the config file for another service or environment. That job may have other inputs or generate its
- * manifest, so an error counts only if it occurs both with and without this job's inputs.
+ * Validates the config file for another service or environment. The job that releases it may set other inputs or
+ * generate its manifest, so an error counts only if it occurs both with and without this job's inputs.
  */
 const checkConfigVariant = (
   { selectedBy, overrides }: ConfigVariant,

@@ -136,8 +136,9 @@ export const readServicesSection = (file: MapTree, declaredEnvironments: readonl
 };
 
 /**
- * Returns an error if `deployment` selects no entry of `services`. An unlisted Deployment is reported at the config
- * file and not at the input, so that `abort` still works on a service that was just removed from the file.
+ * Returns an error if `deployment` selects no entry of `services`. An unlisted Deployment is reported as an error in
+ * the config file, because an error in the `deployment` input would block `abort` for a service that was just removed
+ * from the file.
  */
 export const checkServiceSelection = (
   { all, place }: ServicesSection,
