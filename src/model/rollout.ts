@@ -373,8 +373,8 @@ export const rolloutSchema = z.object({
    */
   asked: z.array(recordedCommandSchema).max(1000),
   /**
-   * True once the rollout has paused at the point that the `until` input names. When it is resumed, it continues past
-   * that point.
+   * True once the rollout has paused at the point that the `until` input names, or `promote` has skipped that point.
+   * The rollout then continues past it.
    */
   untilReached: z.boolean(),
   /** For a halted or paused rollout, the phase in which a command or a new run resumes it. */

@@ -64,7 +64,10 @@ export const listRepositorySecretNames = (values: InitInputValues): readonly str
     .filter(({ secret }) => secret)
     .map(({ name }) => toRepositorySecretName(name));
 
-/** Lists the inputs that go into the workflow instead of the config file. A CLI command needs them as flags. */
+/**
+ * Lists the inputs that go into the workflow instead of the config file, except secrets and `namespace`. A CLI command
+ * needs them as flags.
+ */
 export const listWorkflowOnlyInputs = (values: InitInputValues): readonly string[] =>
   listInputsToWrite(values)
     .filter((input) => !belongsInConfigFile(input, values) && !input.secret && input.name !== 'namespace')
