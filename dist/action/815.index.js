@@ -142,11 +142,14 @@ const CONVERTIBLE_SOURCE_PATTERN = /\bkind["']?\s*:\s*["']?(?:Canary|MetricTempl
 /** Deployments and HelmReleases are read too, because they provide the image and the Flagger controller's settings. */
 const SUPPORTING_KIND_PATTERN = /\bkind["']?\s*:\s*["']?(?:Deployment|HelmRelease)\b/;
 /**
- * CustomResourceDefinitions are skipped. The controllers' CRDs are long, and would match because they mention their
- * kinds.
+ * Matches a CustomResourceDefinition, so that `migrate` can skip it. The CRDs of Flagger and Argo Rollouts are long,
+ * and mention the kinds that `migrate` searches for, so they would otherwise be parsed needlessly.
  */
 const CRD_PATTERN = /^kind: *CustomResourceDefinition/m;
-/** Matches only Helm's own expressions, because queries and annotations also contain double braces. */
+/**
+ * Detects an unrendered Helm template by expressions such as `.Values` or `include`. Double braces alone are not
+ * enough, because metric queries and annotations also contain them.
+ */
 const HELM_TEMPLATE_PATTERN = /\{\{[^{}\n]*\.(?:Values|Release|Chart)\b|\{\{-? *include /;
 const WORKFLOW_KEY_PATTERN = /^["']?(?:jobs|runs)["']?\s*:/m;
 const RENDER_TEMPLATE_ADVICE = 'This is a template. Render it first, for example with `helm template`, and pass the output in `from`';
@@ -226,8 +229,9 @@ const countSharedPathSegments = ({ file: firstFile }, { file: secondFile }) => {
     return firstDifference < 0 ? firstSegments.length : firstDifference;
 };
 /**
- * Finds the object that `referrer` refers to by kind and name. Files often omit the namespace and repeat a name for
- * each environment, so an explicit namespace match wins, then the nearest folder.
+ * Finds the object that `referrer` refers to by kind and name. Several may match, because files often omit the
+ * namespace and repeat a name for each environment. An object that states the right namespace is preferred, and then
+ * the one whose folder is nearest to the referrer's.
  */
 const findReferencedSource = (sources, referrer, kind, name, namespace = referrer.namespace) => {
     const scoreNamespaceMatch = (candidate) => Number(namespace !== null && candidate.namespace === namespace);
@@ -248,14 +252,17 @@ const isSourceOwnedBy = (source, owner) => listFieldItems(getSubfield(getRootFie
 /** Quotes any text as a single word for a POSIX shell. */
 const quoteForPosixShell = (text) => /^[\w./=:-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw `'\''`)}'`;
 const formatKubectlPrefix = ({ namespace }) => `kubectl -n ${quoteForPosixShell(namespace ?? '')}`;
-/** The kind includes its API group, because a cluster may have several kinds named `Rollout` or `Canary`. */
+/**
+ * Formats a kubectl command for one object. The object's kind is written with its API group, because a cluster may have
+ * several kinds named `Rollout` or `Canary`.
+ */
 const formatKubectlCommand = (verb, object, ...rest) => [formatKubectlPrefix(object), verb, quoteForPosixShell(`${object.type.toLowerCase()}/${object.name}`), ...rest].join(' ');
 /** Builds a command substitution that reads these fields from the object when the script runs. */
 const formatLiveValueLookup = (object, ...paths) => `$(${formatKubectlCommand('get', object, '-o', `jsonpath='${paths.map((path) => `{.${path}}`).join(' ')}'`)})`;
 const formatKubectlPatch = (object, body) => formatKubectlCommand('patch', object, `--type=${Array.isArray(body) ? 'json' : 'merge'}`, '-p', quoteForPosixShell(JSON.stringify(body)));
 /**
- * Builds a merge patch in double quotes, so that the shell expands its variables. `json` must not contain text from the
- * cluster.
+ * Builds a `kubectl patch` command whose merge patch is in double quotes, so that the shell expands its variables.
+ * `json` must not contain text from the cluster, because the shell would expand that too and could run it as a command.
  */
 const formatPatchWithShellVariables = (object, json) => formatKubectlCommand('patch', object, '--type=merge', '-p', `"${json.replaceAll('"', String.raw `\"`)}"`);
 /**
@@ -280,8 +287,8 @@ const findWorkloadAutoscalers = (workload, sources) => sources.filter((source) =
     readFieldText(getRootField(source), 'metadata', 'ownerReferences', 0, 'kind') !== objects/* SCALED_OBJECT */.zQ.kind);
 const KEDA_PAUSED_ANNOTATION = 'autoscaling.keda.sh/paused-replicas';
 /**
- * Pins the autoscaler to `$replicas`. The new pods are idle until they get traffic, so the autoscaler would otherwise
- * remove them just before it arrives.
+ * Builds the command that pins an autoscaler to `$replicas` during the cutover. The new pods are idle until they get
+ * traffic, so the autoscaler would otherwise scale them down just before the traffic arrives.
  */
 const buildPinAutoscalerCommand = (autoscaler) => {
     if (isSourceOfKind(autoscaler, objects/* SCALED_OBJECT */.zQ))
@@ -300,7 +307,8 @@ const buildRestoreAutoscalerCommands = (autoscaler, rangeSource = autoscaler) =>
 };
 /** Syncing must be suspended, because a GitOps tool would recreate the Canary or Rollout during the cutover. */
 const buildSuspendSyncNotes = (sources) => {
-    // The sources are visited in reverse, so that each tool's note names the first object that the tool manages.
+    // Each GitOps tool gets one message, which names the first object that the tool manages. The objects are visited in
+    // reverse, so that the first overwrites the others.
     const titlesByOwner = new Map();
     for (const source of sources.toReversed()) {
         const owner = (0,objects_owner/* findManagingTool */._0)(source.content, []);
@@ -420,7 +428,10 @@ const formatMigrationHeadline = ({ migrations }) => {
     const countPrefix = convertedReleases.length === migrations.length ? '' : `${convertedReleases.length} of `;
     return `${countPrefix}${formatCountWithNoun(migrations.length, 'release')} converted, with ${formatCountWithNoun(manualStepCount, 'manual step')}. Nothing was changed`;
 };
-/** Credential fields are never quoted in the report. This masks credentials that appear in other fields. */
+/**
+ * Masks credentials in a block of the migration report. The report never quotes credential fields, but a credential may
+ * also appear in another field.
+ */
 const redactCredentials = (block) => (0,redact/* createSecretFragmentRedactor */.d)((0,credentials/* findCredentialsInText */.Sq)(block))(block);
 const renderMigrationReportBlocks = (result, isForLog) => {
     const { migrations, skipped } = result;
@@ -464,7 +475,10 @@ const buildChangedRow = createRowBuilder('changed');
 const buildConvertedRow = createRowBuilder('carried');
 const mapFieldToConfig = (field, config) => buildConvertedRow(field, (0,words/* formatBacktickList */.GG)(Object.keys(config)), config);
 const markRowAsRemark = (row) => ({ ...row, isRemark: true });
-/** Returns no row for an invalid duration, so that the report lists the field as unrecognised. */
+/**
+ * Converts a duration field to the setting `key`. For an invalid duration it returns no row, so that the migration
+ * report lists the field as unrecognised.
+ */
 const mapDurationToConfig = (field, key) => {
     const duration = readFieldDuration(field);
     return duration === null ? [] : [mapFieldToConfig(field, { [key]: (0,durations/* formatDurationInput */.Y_)(duration) })];
@@ -479,8 +493,8 @@ const toActionsExpression = (text) => `\${{ ${text} }}`;
 const hasPathPrefix = (path, prefix) => prefix.every((key, index) => path[index] === key);
 const isFieldEmpty = (field) => field.value === '' || (typeof field.value === 'object' && listChildFields(field).length === 0);
 /**
- * Adds a row for each nested field that has none, so that fields of newer controller versions are never dropped
- * silently.
+ * Adds a row to the migration report for each nested field that has none, so that fields from newer versions of Flagger
+ * or Argo Rollouts are never dropped silently.
  */
 const buildUnrecognisedFieldRows = (field, rows) => {
     const coveringRows = rows.filter((row) => row.field.source === field.source && row.isRemark !== true);
@@ -510,7 +524,10 @@ const TARGETS_BY_PROVIDER = {
     teams: TEAMS_TARGET,
     event: ['events-webhook', "this URL. The payload is a CloudEvent, not Flagger's format"],
 };
-/** The controller's webhook URL is a secret and is never read, so the user must create a repository secret for it. */
+/**
+ * Converts a Flagger or Argo Rollouts alert provider to a notification input. The provider's webhook URL is a secret
+ * that `migrate` never reads, so the user must create a repository secret for it.
+ */
 const convertAlertProvider = (field, type) => {
     const [input, secretDescription] = getOwnProperty(TARGETS_BY_PROVIDER, type) ?? [];
     if (input === undefined)
@@ -568,7 +585,8 @@ const convertDeploymentReference = (reference, { sources }, prefix = '') => {
 const convertSourceNamespace = (source) => {
     const field = getSubfield(getRootField(source), 'metadata', 'namespace');
     const { namespace } = source;
-    // A namespace with a brace is not copied, because the workflow could evaluate it as an expression.
+    // A namespace that contains `{` is not copied into the generated workflow, because GitHub Actions could evaluate it
+    // as an expression.
     if (namespace === null || namespace.includes('{'))
         return buildManualStepRow(field, 'The object has no namespace. Add `namespace` to the workflow, unless the kubeconfig context already sets it.');
     return { ...buildConvertedRow(field, '`namespace`'), inputs: { namespace } };
@@ -592,8 +610,8 @@ const listSelectorLabelValues = (source, deployment, { sources }) => [source, fi
 
 const IN_CLUSTER_URL_PATTERN = /^(https?):\/\/([a-z0-9-]+)\.([a-z0-9-]+)(\.svc(?:\.[a-z0-9.-]*)?)?(?::(\d+))?(\/[\w./:-]*)?$/;
 /**
- * The last label distinguishes a Service host such as `prometheus.monitoring` from a public domain such as
- * `example.com`.
+ * Matches a top-level domain. A two-part host that ends in one, such as `example.com`, is treated as a public domain
+ * instead of a Service host such as `prometheus.monitoring`.
  */
 const TOP_LEVEL_DOMAIN_PATTERN = /^(?:com|net|org|io|local|internal|cloud|[a-z]{2})$/;
 /**
@@ -665,8 +683,9 @@ const PROXY_METRIC_PATTERN = /^(?:nginx_ingress|traefik|envoy|haproxy|kong|apisi
  */
 const POD_SUFFIX_PATTERN = String.raw `-\[[^\]]+\]\+(?:\(-\[[^\]]+\]\+\)|-\[[^\]]+\]\+)`;
 /**
- * Replaces the last whole-word occurrence of the name, because a namespace of the same name may precede it. In a
- * hostname, the first occurrence is replaced. Returns null if the name does not occur.
+ * Replaces a workload's or Service's name in a PromQL label value, and returns null if the name does not occur. The
+ * last whole-word occurrence is replaced, because a namespace of the same name may precede it. In a hostname the
+ * Service comes first, so the first occurrence is replaced.
  */
 const replaceNameInLabelValue = (value, name, replacement, suffix = '') => {
     if (!/^[a-z0-9.-]+$/.test(name))
@@ -680,8 +699,8 @@ const replaceNameInLabelValue = (value, name, replacement, suffix = '') => {
     return `${value.slice(0, match.index)}${replacement}${value.slice(match.index + match[0].length)}`;
 };
 /**
- * The name must start the label value, because `old-checkout` is a different workload. Only an anchor, a wildcard or
- * the namespace that a proxy adds may precede it.
+ * True if a PromQL label value starts with the name. For the name `checkout`, `old-checkout` does not count, because it
+ * is a different workload. Only an anchor, a wildcard or the namespace that a proxy adds may precede the name.
  */
 const startsWithWholeName = (value, name) => /^(?:\^|\.\*|\{\{namespace\}\}-)?@/.test(replaceNameInLabelValue(value, name, '@') ?? '');
 const buildPodLabelMatcher = (metric) => {
@@ -689,14 +708,18 @@ const buildPodLabelMatcher = (metric) => {
         return null;
     return metric.startsWith('istio_') ? 'destination_workload="{{deployment}}"' : 'pod=~"{{pods}}"';
 };
-/** A pattern such as `checkout.*` would also match `checkout-canary`. */
+/**
+ * True if a wildcard follows the name's placeholder in a label value. For stable, such a pattern becomes `checkout.*`,
+ * which would also match `checkout-canary`.
+ */
 const hasWildcardAfterPlaceholder = (value) => /\}\}-?\.[*+]/.test(value);
 const rewriteServiceMatcher = (matcher, metric, names) => {
     const [value] = names.services
         .filter((name) => PROXY_METRIC_PATTERN.test(metric) || startsWithWholeName(matcher.value, name))
         .toSorted((a, b) => b.length - a.length)
         .flatMap((name) => replaceNameInLabelValue(matcher.value, name, '{{service}}') ?? []);
-    // ingress-nginx counts the canary's requests under stable's Service, so that label cannot select a version.
+    // ingress-nginx counts the canary's requests under stable's Service, so a matcher on the Service's name cannot
+    // distinguish the two versions.
     if (value === undefined || metric.startsWith('nginx_ingress'))
         return null;
     const isRouterLabel = PROXY_METRIC_PATTERN.test(metric) || /^(?:destination|dst|backend|authority)/.test(matcher.label);
@@ -740,8 +763,9 @@ const selectsOnlyCanary = ({ label, operator, value }, names) => {
         return true;
     if (names.sharesLabelsWithStable === true || replaceNameInLabelValue(value, names.deployment, '') === null)
         return false;
-    // Flagger's primary is named `NAME-primary`, which only a trailing wildcard matches. The Service `NAME` does not
-    // belong to the canary.
+    // Under Flagger, a pod, workload or app label with the value `NAME` selects only the canary, because stable is called
+    // `NAME-primary`. That does not hold if the value ends in a wildcard, or for the Service called `NAME`, which does
+    // not belong to the canary.
     const isExactWorkloadLabel = [POD_LABEL_PATTERN, WORKLOAD_LABEL_PATTERN, APP_LABEL_PATTERN].some((pattern) => pattern.test(label)) &&
         !/\.[*+]\$?$/.test(value);
     return isExactWorkloadLabel || replaceNameInLabelValue(value, names.deployment, '', POD_SUFFIX_PATTERN) !== null;
@@ -756,8 +780,8 @@ const compactQueryWhitespace = (query) => query
 const NO_VERSION_LABEL_REASON = 'its query has no known label that distinguishes canary from stable, so it might measure both together';
 const READS_STABLE_REASON = 'its query also reads stable. Rewrite it for one version, and compare with `max-increase` or `max-decrease`';
 /**
- * Detects a query that compares the canary with stable. With one placeholder for both, it would compare a version with
- * itself and never fail.
+ * Detects a query that compares the canary with stable. Such a query cannot be rewritten with placeholders: both sides
+ * would select the same version, so the metric would never fail.
  */
 const selectsStableSeries = (matchers, { deployment, services }) => {
     const positiveMatchers = matchers.filter(({ operator }) => !operator.startsWith('!'));
@@ -858,7 +882,8 @@ const isSingleSeriesExpression = (node, query, removedLabels = []) => {
 /** True if the query returns at most one series, however many pods there are. */
 const isSingleSeriesQuery = (query) => {
     const root = parseRootExpression(query);
-    // A range vector is left unchanged here, because metric validation reports it as an error.
+    // A range vector counts as a single series, so that the query is not wrapped in an aggregation. Metric validation
+    // later reports it as an error.
     return root === null || isRangeVectorNode(root) || isSingleSeriesExpression(root, query);
 };
 /**
@@ -947,7 +972,8 @@ const toManualStepRow = (row, text) => ({
     inputs: {},
 });
 /**
- * The controller may have a value for each metric or step where this action has only one. The first value then wins.
+ * Flagger or Argo Rollouts may set a value for each metric or step, where this action has one setting for the whole
+ * release. The first value is kept, and each later field with a different value is reported as a manual step.
  */
 const withoutConflictingSettings = (rows) => {
     const firstValues = new Map();
@@ -964,8 +990,8 @@ const withoutConflictingSettings = (rows) => {
     });
 };
 /**
- * A controller may split traffic on several kinds of router at once, but this action uses only one. The first router is
- * kept.
+ * Flagger or Argo Rollouts may split traffic on several kinds of router at once, but this action uses only one. The
+ * first router is kept.
  */
 const withSingleRouter = (rows, { routeKinds }) => {
     const findRowRouter = ({ config = {} }) => routeKinds.find(({ aliases }) => aliases.includes(String(config['route']).split('/')[0] ?? ''))?.router;
@@ -1006,8 +1032,8 @@ const mergeRowsIntoConfig = (rows) => {
     const inputs = mergeSettings(rows.map((row) => row.inputs ?? {}));
     const fullConfig = 'store' in inputs ? config : withoutMetricLanguage(config);
     const { prometheus, ...rest } = fullConfig;
-    // If Prometheus needs credentials, its URL moves to the workflow, because a config file must not decide where
-    // credentials are sent.
+    // If Prometheus needs credentials, its URL goes into the workflow instead of the config file. Otherwise anyone who
+    // can edit the config file could send the credentials to another server.
     const sendsCredentials = typeof prometheus === 'string' && Object.keys(inputs).some((key) => key.startsWith('prometheus-'));
     if (!sendsCredentials)
         return { config: fullConfig, inputs };
@@ -1180,7 +1206,7 @@ const convertRatioToErrorCounters = (query, { min, max }) => {
         failures: formatSeriesSelector(all.metric, failures),
         ceiling: formatPercentSetting(100 * ceiling),
     });
-    // The direction of the threshold shows whether the numerator counts failures or successes.
+    // An upper limit on the ratio means that its numerator counts failures. A lower limit means that it counts successes.
     if (minRatio <= 0 && maxRatio > 0 && maxRatio < 1)
         return buildCounterConfig(part.matchers, maxRatio);
     if (!(maxRatio >= 1 && minRatio > 0 && minRatio < 1) || otherMatchers.length > 0)
@@ -1196,12 +1222,15 @@ const convertRatioToErrorCounters = (query, { min, max }) => {
 
 
 
-/** A minimum this small comes from `> 0`. It only requires some traffic, which holds at any weight. */
+/**
+ * A minimum this small is the converted form of the condition `> 0`. On a request total, it only requires some traffic,
+ * so the canary can meet it at any weight.
+ */
 const NEAR_ZERO_THRESHOLD = 1e-9;
 const MINIMUM_ON_TOTAL_REASON = 'it has a minimum on a total, which the canary cannot reach at its first weight. Use a ratio, or add the `query` with a `min` that suits the first weight';
 /**
- * A `query` must return one number, so several series are reduced with `min` or `max`. Each of the two thresholds
- * becomes a separate metric.
+ * Wraps a query that returns several series in `min()` or `max()`, because a `query` metric must return one number. A
+ * lower and an upper threshold need different functions, so each becomes a separate metric.
  */
 const aggregateToSingleSeries = (query, { limits, series }) => {
     const { min, max } = limits;
@@ -1232,8 +1261,9 @@ const convertToQueryMetric = (sourceQuery, metric) => {
 };
 const stripParentheses = (node) => node?.name === 'ParenExpr' ? stripParentheses(node.firstChild) : node;
 /**
- * Converts a threshold on `CANARY / STABLE` to `max-decrease` and `max-increase`. Returns null for any other query. A
- * ratio of totals depends on the weight, so it is left to the user.
+ * Converts a threshold on a query that divides the canary's value by stable's to `max-decrease` and `max-increase`.
+ * Returns null for any other query. A ratio of two totals is not converted either, because it changes with the canary
+ * weight.
  */
 const convertCanaryToStableRatio = (metric, { names }) => {
     const { name, field, query, limits, timingConfig, range } = metric;
@@ -1452,13 +1482,16 @@ const ONE_MINUTE_MS = 60_000;
 /** A step with this weight is added if the source has no partial traffic step. */
 const FALLBACK_WEIGHT_PERCENT = 10;
 const HOUR_MS = 60 * ONE_MINUTE_MS;
-/** The steps must fit into the default `timeout`, less one hour for pod startup and promotion. */
+/**
+ * If the converted steps take longer than this, `timeout` is raised. The value is the default `timeout`, less one hour
+ * for pod startup and promotion.
+ */
 const MAX_STEPS_DURATION_MS = 4 * HOUR_MS;
 const APPROVAL_STEP_NOTE = 'The step gets `approval: true`. Approve with `/canary resume` or `command: resume`. Without approval, it rolls back after `approval-timeout` (default 1h).';
 const APPROVAL_BEFORE_JOB_NOTE = 'To require approval before the job starts, give it an `environment` with required reviewers.';
 /**
- * The other tools accept a weight that is smaller than one pod's share, so the converted release sets `allow:
- * rounding`.
+ * Converts a release without a router to a traffic split by pod count. It sets `allow: rounding`, because the tool
+ * being replaced accepts a weight that is smaller than one pod's share of the traffic.
  */
 const buildReplicaSplitRow = (field) => buildChangedRow(field, 'Without a router, traffic is split by pod count and stable keeps all its pods. With `allow: rounding`, one pod may get more than the first weight. The plan shows the actual share.', { route: 'replicas', allow: ['rounding'] });
 const buildStepsConfig = (steps) => {
@@ -1636,7 +1669,9 @@ const detectFlaggerMeshProvider = (spec, sources) => {
  */
 const getApexServiceName = (spec) => readFieldText(spec, 'service', 'name') || readFieldText(spec, 'targetRef', 'name');
 /**
- * A TrafficSplit needs a backend other than the Service that it splits, so stable keeps the `-primary` Service there.
+ * Returns the name of stable's Service after the cutover from Flagger. That is normally the apex Service, which clients
+ * call. A TrafficSplit needs a backend other than the Service that it splits, so with a TrafficSplit stable keeps the
+ * `-primary` Service.
  */
 const getServiceNameAfterCutover = (spec, provider) => getOwnProperty(ROUTE_KINDS_BY_PROVIDER, provider) === 'trafficsplit'
     ? `${getApexServiceName(spec)}-primary`
@@ -1766,8 +1801,8 @@ const convertMirrorSettings = (analysis, provider) => {
     ];
 };
 /**
- * Without a router, Flagger always runs blue-green. The converted release analyses metrics after the switch for as long
- * as Flagger did before it.
+ * Converts a Canary without a router, which Flagger always runs as blue-green. The converted release analyses metrics
+ * after the traffic switch, for as long as Flagger analysed them before the switch.
  */
 const convertBlueGreenSteps = (analysis, webhookTypes) => {
     const durationMs = (readFieldNumber(analysis, 'iterations') || ITERATIONS_WITHOUT_ROUTER) * readFlaggerIntervalMs(analysis);
@@ -1839,8 +1874,8 @@ const PRESETS_BY_PROVIDER = {
     gatewayapi: 'http',
 };
 /**
- * The latency histogram for each preset. Flagger computes its 99th percentile from these series
- * (pkg/metrics/observers), so they are known to exist.
+ * The latency histogram for each metrics preset. Flagger computes its 99th percentile from these series
+ * (pkg/metrics/observers), so they exist wherever Flagger's built-in latency metric works.
  */
 const HISTOGRAMS_BY_PRESET = {
     istio: 'istio_request_duration_milliseconds_bucket{reporter="destination", destination_workload_namespace="{{namespace}}", destination_workload="{{deployment}}"}',
@@ -2407,8 +2442,8 @@ const readRelatedObjects = async (releases, routes, list) => {
         }
         cutoverListings.push(...(await list(cutoverKinds, namespace)));
     }
-    // The Flagger controller's flags are the defaults for every Canary. If RBAC hides its Deployment, the report lists
-    // the missing values as manual steps.
+    // The Flagger controller's Deployment is read because its flags set the defaults for every Canary. If RBAC forbids
+    // reading it, the migration report asks the user to supply those values.
     const controller = canaries.length > 0 ? await list([objects/* DEPLOYMENT */.uH], '', 'app.kubernetes.io/name=flagger') : [];
     const failedByNamespace = Map.groupBy(cutoverListings.filter(({ problem }) => problem !== null), ({ namespace }) => namespace);
     return {
@@ -2517,7 +2552,7 @@ const isSimpleRegex = (pattern) => /^[\w .^$|-]*$/.test(pattern.replaceAll('.*',
  */
 const matchesMetricNamePattern = (pattern, name) => isSimpleRegex(pattern) &&
     pattern.split('|').some((alternative) => {
-        // The pieces between the wildcards must occur in the name in order.
+        // The parts of the pattern between its `.*` wildcards must occur in the metric's name in the same order.
         let position = 0;
         for (const piece of alternative.split('.*')) {
             const pieceRegex = new RegExp(piece, 'g');
@@ -2690,10 +2725,16 @@ const convertCanaryScaleSettings = (canary) => {
         rows.push(buildConvertedRow(minPods, `\`${key}\``, config));
     return rows;
 };
-/** A shorter `abortScaleDownDelaySeconds` only gives proxies time to update, which `drain` already does. */
+/**
+ * The shortest `abortScaleDownDelaySeconds` that is converted to `on-failure: hold`. A shorter delay only gives proxies
+ * time to update, which the `drain` input already does.
+ */
 const MIN_HOLD_MS = 5 * ONE_MINUTE_MS;
 const MAX_HOLD_MS = 24 * 60 * ONE_MINUTE_MS;
-/** In Argo Rollouts, a delay of 0 keeps the canary pods forever. It is converted to the maximum hold. */
+/**
+ * Converts `abortScaleDownDelaySeconds` to the time for which a failed canary is kept. In Argo Rollouts, 0 keeps the
+ * canary pods forever, so it becomes the longest `hold`.
+ */
 const convertAbortScaleDownDelay = (delay) => {
     const delayMs = readFieldDuration(delay);
     if (delayMs === null)
@@ -2830,7 +2871,7 @@ const convertArgoCanarySteps = (canary, context) => {
             steps.push(stage);
         }
         else if (stage.approval) {
-            // If a dropped weight required approval, the previous step requires it instead.
+            // If a weight that is left out of the converted steps required approval, the previous step requires it instead.
             const previousStep = steps.pop();
             if (previousStep !== undefined)
                 steps.push({ ...previousStep, approval: true });
@@ -2877,7 +2918,10 @@ const normalizeCondition = (condition) => condition
     .replace(new RegExp(String.raw `(?:asFloat|asInt|float)\(["']?(${RESULT_VALUE}|${NUMBER})["']?\)`, 'g'), '$1')
     .replace(/^(?:all|any)\(result,\{?#([^#{}]+)\}?\)$/, 'result$1')
     .replace(/(?<![\w!])\(([^()|&]*)\)/g, '$1');
-/** The offset is negligible relative to the threshold, but still representable in 15 significant digits. */
+/**
+ * Returns the offset by which a threshold is shifted to express a strict comparison such as `< 0.5`. The offset is
+ * negligible relative to the threshold, but still representable in 15 significant digits.
+ */
 const computeThresholdEpsilon = (threshold) => threshold === 0 ? 1e-9 : Math.max(Math.min(1e-9, Math.abs(threshold) * 1e-6), Math.abs(threshold) * 1e-13);
 /**
  * `min` and `max` are inclusive, so the threshold of a strict comparison such as `< 0.5` is shifted slightly to exclude
@@ -2952,8 +2996,9 @@ const SERVICE_URL_PATTERN = /^http:\/\/([a-z0-9-]+)(?:\.(?:[a-z0-9-]+|\{\{namesp
 const EQUALITY_CONDITION_PATTERN = /^result((?:\.\w+)*)(?: *== *(?:true|["']([\w -]+)["']))?$/;
 const hasNonEmptyValue = (field) => readFieldText(field) !== '' || listChildFields(field).some(hasNonEmptyValue);
 /**
- * Returns null unless the value of every URL parameter is one of the Service names, because any other parameter may be
- * an API key.
+ * Converts the URL of an Argo Rollouts `web` metric to one that works for either version. For a URL that does not
+ * address one of the Rollout's Services, returns null if any parameter's value is not a Service name, because that
+ * value may be an API key.
  */
 const convertWebMetricUrl = (sourceUrl, { services, sharesOneService }) => {
     const [, service = '', port = '80', path = '/'] = SERVICE_URL_PATTERN.exec(sourceUrl) ?? [];
@@ -3210,8 +3255,8 @@ const buildRowsForArgoMetric = (argoMetric, conversionContext) => {
     return rows;
 };
 /**
- * Converts all analyses of a Rollout. The analyses in `experiments` are not converted, but they also cause a fallback
- * preset to be added.
+ * Converts all analyses of an Argo Rollout. If no metric can be converted, `preset: auto` is added instead. The
+ * analyses in `experiments` are never converted, so a Rollout that has only those gets the preset too.
  */
 const convertArgoAnalyses = (analyses, experiments, conversionContext) => {
     const rows = [];
@@ -3552,15 +3597,17 @@ const buildBackendPatchOperations = (backend, { from, to, canary, canarySubset }
     return [guard, (0,json_patch/* buildAddOperation */.J9)(toFieldJsonPointer(field), (0,service_host/* replaceServiceInHost */.Xe)(readFieldText(field), to))];
 };
 /**
- * A rule whose only backend is the canary was written by the user, and removing that backend would leave it empty. An
- * OpenShift Route always has another backend outside `alternateBackends`.
+ * True if the backend is the only one in its route rule. If that backend is the canary, the user wrote the rule, and
+ * removing the backend would leave the rule empty. Always false in an OpenShift Route's `alternateBackends`, because
+ * the Route has another backend outside that list.
  */
 const isOnlyBackendOfRule = ({ source, path }) => path.at(-2) !== 'alternateBackends' &&
     listFieldItems(getSubfield(getRootField(source), ...path.slice(0, -1))).length === 1;
 const listRouteSources = ({ sources, catalogue }) => sources.filter(({ type }) => catalogue.routeKinds.some(({ kind, group }) => type === `${kind}.${group}`));
 /**
- * Patches one backend at a time, last first so that the indexes stay valid. A whole rule is never written, because its
- * headers may be secrets.
+ * Builds the route patches for the cutover script, one backend at a time. The last backend comes first, so that the
+ * other indexes stay valid. A patch never contains a whole route rule, because the rule's headers may be secrets and
+ * would appear in the script.
  */
 const buildCutoverRoutePatches = (routes, rewrite) => routes.map((route) => ({
     route,
@@ -3681,8 +3728,8 @@ const collectArgoCutoverState = (rollout, context) => {
         canary,
         canarySubset: readFieldText(getDestinationRuleSettings(rollout), 'canarySubsetName'),
     });
-    // If no route to the canary Service was found, an unread route, for example in another namespace, may still refer to
-    // it.
+    // The canary Service counts as unused only if its route was found. Otherwise a route that `migrate` did not read, for
+    // example in another namespace, may still refer to the Service.
     const isRouteRead = selectNonEmptyRoutePatches(routePatches).length > 0 || routes.length < listRouteSources(context).length;
     const hasRouter = isFieldSet(getSubfield(getRolloutStrategy(rollout), 'trafficRouting'));
     const isUnusedCanaryService = (source) => isSourceOfKind(source, objects/* SERVICE */.YV) &&
@@ -3714,7 +3761,8 @@ const collectArgoCutoverState = (rollout, context) => {
 
 
 /**
- * The script reads the pod template from the Rollout when it runs. The template may hold secrets, so it is not printed.
+ * The cutover script reads the pod template from the Rollout when it runs. The template may hold secrets, so it is not
+ * written into the script.
  */
 const buildCreateDeploymentCommands = ({ rollout, deployment }) => {
     const spec = getSpecField(rollout);
@@ -3773,7 +3821,8 @@ const buildUnpinSubsetsCommands = (destinationRule) => {
     }
     if (operations.length === 0)
         return [];
-    // The script waits for the proxies, because a proxy with the old subset would not find any of the new pods.
+    // The cutover script waits for the proxies to update. A proxy whose subset still selects Argo's hash label would not
+    // find any of the new Deployment's pods.
     return [formatKubectlPatch(destinationRule, operations), DRAIN_COMMAND];
 };
 const buildDetachRolloutCommands = ({ rollout, services, destinationRule, routePatches, }) => {
@@ -3786,7 +3835,8 @@ const buildDetachRolloutCommands = ({ rollout, services, destinationRule, routeP
             spec: { selector: { [ROLLOUTS_HASH_LABEL]: null } },
         }));
     }
-    // A TrafficSplit is owned by the Rollout, and would be garbage-collected with it.
+    // Owner references are removed from routes that the Rollout owns, such as a TrafficSplit. Such a route would
+    // otherwise be garbage-collected when the Rollout is deleted.
     for (const { route } of routePatches) {
         if (!isSourceOwnedBy(route, rollout))
             continue;
@@ -3891,8 +3941,8 @@ const planArgoCutover = (rollout, context) => {
 
 const FLAGGER_FINALIZER = 'finalizer.flagger.app';
 /**
- * These providers select the primary's pods through their own resources instead of a Service, so no cutover script is
- * generated.
+ * No cutover script is generated for these Flagger providers, because they select the pods of Flagger's primary
+ * Deployment through their own resources instead of a Service.
  */
 const PROVIDERS_WITHOUT_CUTOVER = ['appmesh', 'gloo', 'kuma', 'knative'];
 const NO_ROUTE_REASON = 'No route managed by Flagger was found. If Flagger runs without a router, set `provider: kubernetes` on the Canary, then rerun `migrate`.';
@@ -3913,7 +3963,11 @@ const toConfigObjectRef = ({ namespace }, key, suffix = '') => ({
     name: `${key.slice(key.indexOf('/') + 1)}${suffix}`,
     namespace,
 });
-/** The data is compared by checksum, because the script prints each command with its expanded values. */
+/**
+ * Builds a command that fails if a ConfigMap or Secret differs from Flagger's `-primary` copy of it. Checksums are
+ * compared, because the cutover script prints each command with its expanded values and would otherwise print the
+ * Secret's data.
+ */
 const buildChecksumCompareCommand = (canary, key) => {
     const formatChecksumCommand = (suffix) => `"$({ ${formatKubectlCommand('get', toConfigObjectRef(canary, key, suffix), "-o jsonpath='{.data}'")} || echo unread${suffix}; } | cksum)"`;
     return `test ${formatChecksumCommand('')} = ${formatChecksumCommand('-primary')}`;
@@ -3939,8 +3993,9 @@ const buildServiceSelectorPatches = ({ target, primary, sources }) => listChildF
         .map((service) => formatKubectlPatch(service, { spec: { selector } }));
 });
 /**
- * Flagger sets `trafficPolicy` only on the hosts that the route stops using, so it is copied to a DestinationRule for
- * the apex Service.
+ * Builds the commands that copy Istio's `trafficPolicy` to a new DestinationRule for the apex Service, which clients
+ * call. Flagger sets the policy only for Services that the route stops using after the cutover, so it would otherwise
+ * be lost.
  */
 const buildCopyTrafficPolicyCommands = ({ canary, sources }) => {
     const apex = getApexServiceName(getSpecField(canary));
@@ -4348,7 +4403,10 @@ const convertKruiseTrafficRouting = (routing) => {
         ]),
     ];
 };
-/** Converts a condition to a value for `match`. Returns null unless it consists of one exact header. */
+/**
+ * Converts a Kruise Rollout's match condition to a value for the `match` input. Returns null unless the condition
+ * consists of one exact header.
+ */
 const convertKruiseMatchToCohort = (condition) => {
     const [header, ...otherHeaders] = listFieldItems(getSubfield(condition, 'headers'));
     if (header === undefined || otherHeaders.length > 0 || listChildFields(condition).length !== 1)
@@ -4727,8 +4785,8 @@ const getActionReference = ({ environment }) => {
 };
 const runMigrateCommand = async (run) => {
     const { values, unknown } = run.inputs;
-    // The config file is ignored, because it belongs to an already migrated release, and its `deployment` would filter
-    // out all others.
+    // `migrate` ignores the config file. That file belongs to an already migrated release, and its `deployment` key would
+    // exclude every other Deployment from the migration.
     const config = (0,read/* parseConfigToSpec */.O)({ inputs: values, unknownInputs: unknown, file: null }, configure/* ADAPTER_CATALOG */.mu);
     for (const finding of config.warnings) {
         if (finding.severity === 'note')
