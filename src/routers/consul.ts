@@ -109,10 +109,10 @@ const parseServiceSplitterRules: RouteAdapter['parseRules'] = (object, serviceNa
 const PERMANENT_ERROR_REASONS = ['ExternallyManagedConfigError', 'MigrationFailedError'];
 
 /**
- * Reads a ServiceSplitter's `Synced` condition, which has no generation and so can reject a weight but not confirm it.
- * Only permanent errors count as a rejection. When Consul itself refuses the config, the reason is the same as for a
- * failure to reach Consul, and both are retried at least every five seconds (configentry_controller.go,
- * setupWithManager).
+ * Reads a ServiceSplitter's `Synced` condition. It has no generation, so it can reject a weight but not confirm it.
+ *
+ * Only permanent errors count as a rejection. A config that Consul refuses gets the same reason as a failure to reach
+ * Consul. Both are retried at least every five seconds (configentry_controller.go, setupWithManager).
  */
 const verifyServiceSplitterStatus: NonNullable<RouteAdapter['readStatus']> = ({ ref, object }): Verification | null => {
   const syncedCondition = findStatusCondition(object['status'], 'Synced') ?? {};
@@ -156,8 +156,8 @@ const checkMigrateEntryAnnotation = (route: WeightedRoute): readonly Finding[] =
 };
 
 /**
- * Rejects a stable split with a subset, a partition or another namespace, because a copy of it would not route to the
- * canary correctly.
+ * Rejects a ServiceSplitter whose split for stable sets a subset, a partition or another namespace. A copy of that
+ * split would not route to the canary correctly.
  */
 const checkStableSplitScope = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
   const namespace = route.object.metadata.namespace ?? serviceNames.namespace;
@@ -259,10 +259,11 @@ export const consulRouter: TrafficRouter = createWeightedRouter({
   title: 'Consul: ServiceSplitter',
   adapters: [serviceSplitter],
   unsplit: [serviceRouter],
-  // A weight can only be confirmed as written (V0). Consul's `Synced` condition has no generation, and there is no
-  // status for the proxies.
+  // A weight can only be confirmed as stored by the API server (level V0). Consul's `Synced` condition has no
+  // generation, and there is no status for the proxies.
   rung: 'V0',
-  // Changes are pushed to the controller, the Consul servers and the proxies. No propagation time is published.
+  // Consul pushes a change through its controller and servers to the proxies, and publishes no figure for how long that
+  // takes.
   settleMs: 10_000,
   writes: ['`spec.splits[].weight`', 'an entry of `spec.splits` for the canary'],
 });

@@ -81,8 +81,8 @@ interface DetailedCondition extends RouteCondition {
 const getHttpProxySpec = (object: KubeObject): HttpProxySpec => asRecord(object['spec']);
 
 /**
- * Replaces `%CONTOUR_SERVICE_NAME%` in a backend's headers with its Service's name, so that a copy for another Service
- * sends the same headers as stable, above all Host (internal/dag/httpproxy_processor.go at v1.33.8).
+ * Replaces `%CONTOUR_SERVICE_NAME%` in a backend's headers with its Service's name. A copy of the backend for another
+ * Service then sends the same headers as stable, above all Host (internal/dag/httpproxy_processor.go at v1.33.8).
  */
 const expandServiceNamePlaceholder = (entry: HttpProxyService): HttpProxyService =>
   JSON.parse(JSON.stringify(entry).replaceAll('%CONTOUR_SERVICE_NAME%', String(entry.name)));
@@ -109,8 +109,8 @@ const buildCohortConditions = (cohort: Cohort): readonly MatchCondition[] => {
 };
 
 /**
- * HTTPProxy routes have no name. A preview route is recognised by its cohort condition and by its backend for the
- * preview Service, which stays in the route even at weight 0.
+ * Recognises a preview route in an HTTPProxy, whose routes have no name. It matches the preview's header or cookie, and
+ * has a backend for the preview Service, which stays even at weight 0.
  */
 const isPreviewRoute = (route: HttpProxyRoute, targetService: string | null, cohort: Cohort | undefined): boolean => {
   if (cohort === undefined || !listRouteServices(route).some(({ name }) => name === targetService)) return false;
@@ -142,7 +142,7 @@ const buildPreviewRoute = (
   });
 
 interface RoutePrecedence {
-  /** A key that is equal for routes with the same path, if both or neither match on the method. */
+  /** A key that is equal for two routes if they have the same path, and both or neither match on the HTTP method. */
   readonly pathKey: string;
   readonly headerCount: number;
   readonly parameterCount: number;

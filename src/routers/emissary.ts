@@ -75,7 +75,7 @@ const formatAddressForService = ({ scheme, host, port }: MappingServiceAddress, 
   `${scheme}${replaceServiceInHost(host, service)}${port}`;
 
 /**
- * Adds the cohort's header or cookie match to a Mapping. A regex must match the whole header value, because Envoy uses
+ * Adds the preview's header or cookie match to a Mapping. A regex must match the whole header value, because Envoy uses
  * safe_regex.
  */
 const withCohortCondition = (spec: MappingSpec, cohort: Cohort): MappingSpec => {
@@ -259,9 +259,11 @@ const findMappingLocations: SiblingRouteAdapter['findLocations'] = (object, name
 
 /**
  * Turns off `add_linkerd_headers` on the canary Mapping, because that header would name the canary Service. Emissary
- * applies each Mapping's headers to all Mappings in its group, including stable's, so a Linkerd proxy that routes by
- * the header would send all users to the canary. The explicit `false` overrides a default from Emissary's Module
- * resource. https://github.com/emissary-ingress/emissary at v4.1.0 (ir/irhttpmapping.py, add_linkerd_headers;
+ * applies a Mapping's headers to all Mappings in its group, including stable's. A Linkerd proxy that routes by the
+ * header would then send all users to the canary. The explicit `false` overrides a default from Emissary's Module
+ * resource.
+ *
+ * https://github.com/emissary-ingress/emissary at v4.1.0 (ir/irhttpmapping.py, add_linkerd_headers;
  * ir/irhttpmappinggroup.py, finalize)
  */
 const NO_LINKERD_HEADERS = { add_linkerd_headers: false };
@@ -296,8 +298,8 @@ const checkStableMappingUnweighted = (userRoute: UserRoute): readonly Finding[] 
 const BUILT_IN_RESOLVERS = ['endpoint', 'kubernetes-endpoint', 'kubernetes-service'];
 
 /**
- * Reports Mapping settings that would make Emissary reach the canary differently from stable, and that the canary's
- * copy of the Mapping cannot correct.
+ * Reports Mapping settings, such as a custom resolver, that make Emissary treat the canary differently from stable. The
+ * canary's copy of the Mapping cannot correct them.
  */
 const checkMappingBackendSettings = (userRoute: UserRoute): readonly Finding[] => {
   const { resolver, auto_host_rewrite, add_linkerd_headers, load_balancer } = getMappingSpec(userRoute.object);

@@ -127,7 +127,7 @@ const buildTrafficListPatch = (
 
 const trafficEntryToJson = ({ fields }: KnativeTrafficEntry): Json => JSON.parse(JSON.stringify(fields));
 
-/** Returns the traffic list with these entries in place of stable's and the canary's. */
+/** Returns the Knative Service's traffic list with `newEntries` in place of the entries for stable and the canary. */
 const replaceStableAndCanaryEntries = (
   { entries, stable, canary }: KnativeRoute,
   newEntries: readonly Json[],
@@ -172,7 +172,7 @@ const buildRevisionNameTest = (index: number, name: string): PatchOperation =>
   buildTestOperation(`${TRAFFIC_POINTER}/${index}/revisionName`, name);
 
 /**
- * Builds the operations that give stable the combined percentage and remove the canary's entry, whatever the weights
+ * Builds the operations that give stable the canary's traffic and remove the canary's entry, whatever the percentages
  * are when the patch arrives.
  */
 const buildRollbackOperations = (route: KnativeRoute, target: Target, canary: number): readonly PatchOperation[] => {
@@ -226,12 +226,12 @@ const planDeferredKnativeRollback: TrafficRouter['planDeferredRollback'] = (cach
 };
 
 /**
- * Restores a Knative Service's original `spec.traffic`. After a promotion, an entry that named stable's revision names
- * the new revision instead. A promotion is recognised by the missing fencing token for rollbacks, which is removed at
- * the point of no return.
+ * Restores a Knative Service's original `spec.traffic`.
  *
- * After a rollback, an entry that followed the latest revision does so again only if the latest is not the rejected
- * canary.
+ * After a promotion, an entry that named stable's revision names the new revision instead. A promotion is recognised by
+ * the absence of the annotation that permits rollbacks, which is removed at the point of no return.
+ *
+ * After a rollback, an entry that followed the latest revision does so again, unless the latest is the rejected canary.
  */
 const planKnativeTrafficRestore: TrafficRouter['restore'] = (cache, target, original, guard) => {
   const routeResult = readKnativeRoute(cache, target, original);

@@ -284,8 +284,8 @@ const isRedirectRule = (rule: KumaRule): boolean =>
   (rule.default?.filters ?? []).some(({ type }) => type === 'RequestRedirect');
 
 /**
- * Lists the rules without backendRefs whose destination is stable. They route to all of its ports, and have no backend
- * to copy for the canary.
+ * Lists the Kuma rules that target stable's Service but have no backendRefs. They route to all of its ports, and have
+ * no backend to copy for the canary.
  */
 const listImplicitStableRules = (object: KubeObject, serviceNames: ServiceNames): readonly LocatedRule[] =>
   (listPolicyRulesWithPaths(object) ?? []).filter(({ destination, rule }) => {

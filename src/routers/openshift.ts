@@ -136,12 +136,14 @@ const usesSessionCookie = (route: WeightedRoute): boolean =>
   !['true', 'TRUE'].includes(route.object.metadata.annotations?.[DISABLE_COOKIES_ANNOTATION] ?? '');
 
 /**
- * Checks balancing by client IP. Passthrough Routes hash consistently, so a weight change moves only its share of
- * clients. Other Routes use HAProxy's default hash, where a different weight total moves most clients to another pod
+ * Warns about an OpenShift Route that balances by client IP.
+ *
+ * Passthrough Routes hash consistently, so a weight change moves only its share of clients. Other Routes use HAProxy's
+ * default hash, where a different weight total moves most clients to another pod
  * (https://docs.haproxy.org/2.8/configuration.html#4.2-hash-type).
  *
- * Without the annotation, passthrough balances by client IP while only one Service has a weight, and by round robin
- * once there are two (haproxy-config.template, ActiveServiceUnits).
+ * Without the `balance` annotation, a passthrough Route balances by client IP while only one Service has a weight. It
+ * switches to round robin once there are two (haproxy-config.template, ActiveServiceUnits).
  */
 const checkSourceIpBalancing = (route: WeightedRoute): readonly Finding[] => {
   const balance = route.object.metadata.annotations?.[BALANCE_ANNOTATION] ?? '';
@@ -289,8 +291,8 @@ const insertCanaryBackend: RouteAdapter['insert'] = (_rule, stable, { canary }, 
 
 /**
  * Removes an entry from a Route's `alternateBackends`. Removing the last entry also removes the list, because the API
- * server does not keep an empty one. The patch first tests that the list is empty, so a rollback that is sent later
- * fails if another backend was added in the meantime.
+ * server does not keep an empty one. The patch tests that the list is empty before removing it, so it fails if another
+ * backend was added in the meantime.
  */
 const removeAlternateBackend = (object: KubeObject, { at }: Backend): readonly PatchOperation[] => {
   const operations = [buildRemoveOperation(at)];

@@ -52,8 +52,8 @@ const readDeploymentReplicas = (deployment: KubeObject | null): number | null =>
 };
 
 /**
- * Returns the desired number of pods of the new version. An existing canary Deployment that the rollout has not changed
- * yet counts as 0.
+ * Returns the canary Deployment's desired number of pods. A canary Deployment that existed before the rollout counts as
+ * 0 until the rollout has changed it.
  */
 const countDesiredCanaryPods = (target: Target, canary: KubeObject | null): number =>
   canary === null || isExistingCanaryUnchanged(target, canary) ? 0 : (readDeploymentReplicas(canary) ?? 0);
@@ -62,8 +62,8 @@ const readOriginalStableReplicas = (original: Json | undefined): number =>
   asCount(asRecord(original)['stableReplicas']) ?? 0;
 
 /**
- * Returns the number of stable replicas that canary shares are measured against. It is never lower than at the start of
- * the rollout.
+ * Returns the stable replica count from which the canary's pod count is computed. It is the larger of stable's current
+ * count and its count at the start of the rollout.
  */
 const computeBaselineReplicas = (cache: ObjectCache, target: Target, original: Json | undefined): number =>
   Math.max(
@@ -72,9 +72,9 @@ const computeBaselineReplicas = (cache: ObjectCache, target: Target, original: J
   );
 
 /**
- * Converts pod counts to the canary's share of traffic, in the terms of the plan. If stable has scaled up since the
- * start, the exact pod ratio differs slightly from the planned share. The result is then the planned share that needs
- * this many canary pods at stable's current size.
+ * Converts pod counts to the canary's share of traffic. If stable has scaled up since the start, the exact pod ratio
+ * differs slightly from the step's weight. The result is then the weight that needs this many canary pods at stable's
+ * current size.
  */
 const computePlannedCanaryShare = (
   canaryReplicas: number,
@@ -243,8 +243,8 @@ const checkReplicaSplit: TrafficRouter['check'] = (cache, target) => {
 };
 
 /**
- * The router that splits by the ratio of canary pods to stable pods. It divides the connections to a shared Service, or
- * the work that workers without a Service take from a queue.
+ * The router that splits traffic by the ratio of canary pods to stable pods. It divides the connections to a shared
+ * Service, or the jobs that workers take from a queue.
  */
 export const replicasRouter: TrafficRouter = {
   name: 'replicas',
@@ -306,8 +306,8 @@ export const replicasRouter: TrafficRouter = {
   verify: verifyCanaryReplicas,
   listWrittenFields: (_cache, target) => {
     const fields = ['spec.replicas'];
-    // The user's existing canary Deployment gets the new image in the same patch that takes its old pods out of the
-    // Service.
+    // If the canary is a Deployment that the user already has, one patch sets its new image and takes its old pods out
+    // of the Service.
     if (getWorkloadKind(target).canary === 'borrowed') fields.push('spec.template.spec.containers[].image');
     return { [toCacheKey(buildCanaryDeploymentRef(target))]: fields };
   },

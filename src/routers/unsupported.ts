@@ -2,8 +2,8 @@
 import type { UnsupportedRouter } from '../ports/unsupported-router.ts';
 
 /**
- * The routers that are rejected, each with an alternative. Their `words` must not overlap with a supported router's
- * aliases, which a test enforces.
+ * The unsupported routers, each with an alternative to suggest. Their `words` must not overlap with a supported
+ * router's aliases, which a test enforces.
  */
 export const UNSUPPORTED_ROUTERS: readonly UnsupportedRouter[] = [
   {

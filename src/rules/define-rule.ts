@@ -1,4 +1,4 @@
-// Builds a pre-flight cluster check from the kinds that it lists and a function that reports findings.
+// Builds a pre-flight check from the Kubernetes kinds that it needs to list, and a function that reports findings.
 
 import type { RuleId } from '../findings/catalog/index.ts';
 import { createFinding, type Finding } from '../findings/finding.ts';
@@ -25,7 +25,7 @@ export type FindingDetails = Pick<Finding, 'where' | 'message'> & Partial<Omit<F
 /** Adds a finding to the result of a cluster check. Findings are shown in the order in which they are reported. */
 export type ReportFinding = (rule: RuleId, details: FindingDetails) => void;
 
-/** A kind that a cluster check lists in the Deployment's namespace. */
+/** A Kubernetes kind whose objects a pre-flight check lists in the Deployment's namespace. */
 export interface ListedKind {
   readonly kind: ResourceKind;
   /** The purpose of the `list` permission, shown in the generated Role and in the RBAC reference. */

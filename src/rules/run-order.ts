@@ -2,9 +2,8 @@ import { createFinding, type Finding } from '../findings/finding.ts';
 import { classifyRunOrder, describeWorkflowRun, type RunAttempt } from '../model/run-order.ts';
 
 /**
- * Checks that this workflow run is not older than `newerRun`, which is the run of the active rollout or of the last
- * promoted one. Returns an error if the run of an older push starts late, and a warning if a person re-ran an older
- * run.
+ * Checks that this workflow run is not older than `newerRun`, the run of the active or last promoted rollout. Returns
+ * an error if the run for an older push starts late. Returns a warning if a person re-ran an older run.
  */
 export const checkWorkflowRunOrder = (run: RunAttempt, newerRun: RunAttempt, where: string): Finding | null => {
   const [thisRunText, newerRunText] = [describeWorkflowRun(run), describeWorkflowRun(newerRun)];

@@ -23,8 +23,8 @@ export const formatControllerMessage = (source: { readonly reason?: unknown; rea
   truncateQuotedText(formatReasonAndMessage(source));
 
 /**
- * Combines the results of verifying a weight on several routes by returning the worst one. A rejection is worse than a
- * pending result, which is worse than a confirmation.
+ * Returns the worst result of verifying a weight on several routes. A rejection is worse than a pending result, which
+ * is worse than a confirmation.
  */
 export const selectWeakestVerification = (verifications: readonly Verification[]): Verification | undefined =>
   verifications.find(({ kind }) => kind === 'refused') ??

@@ -8,9 +8,8 @@ import { asArray, asRecord } from '../../util/shape.ts';
 export type Unvalidated<Fields> = { readonly [Key in keyof Fields]?: unknown };
 
 /**
- * Reads a route's list of rules or backends without throwing. A value that is not a list gives an empty list, and an
- * item that is not an object becomes an empty object. This is needed because even a malformed route is searched for
- * previews and mirrors.
+ * Reads a route's list of rules or backends without throwing, because even malformed routes are searched for previews
+ * and mirrors. A value that is not a list gives an empty list. An item that is not an object becomes an empty object.
  */
 export const asObjectList = <Item extends object>(list: readonly Item[] | undefined): readonly Item[] =>
   asArray(list).map(asRecord) as Item[];

@@ -22,8 +22,8 @@ import {
 } from './virtual-server.ts';
 
 /**
- * Reads the route's state (`Valid`, `Warning` or `Invalid`) and the controller's message. The message is truncated,
- * because it can quote user input.
+ * Reads a VirtualServer's `status.state` (`Valid`, `Warning` or `Invalid`) and the controller's message. The message is
+ * truncated, because it can quote user input.
  */
 const readControllerState = ({ object }: Pick<WeightedRoute, 'object'>) => {
   const status = asRecord(object['status']);

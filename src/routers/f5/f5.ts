@@ -56,8 +56,8 @@ const createVirtualServerSplitParser =
   };
 
 /**
- * Parses the backends of a route or match: either its `splits`, or an `action` that gets all traffic. Returns null if
- * they are malformed.
+ * Parses the backends of a VirtualServer's route or match: either its `splits`, or an `action` that gets all traffic.
+ * Returns null if they are malformed.
  */
 const parseSplitsOrAction = (
   routeOrMatch: ActionOrSplits,
@@ -92,7 +92,7 @@ const parseSplitsOrAction = (
   ];
 };
 
-/** A route or one of its matches, with its location in the object. */
+/** A VirtualServer route or one of its `matches`, with its location in the object. */
 interface LocatedRouteOrMatch {
   readonly routeOrMatch: ActionOrSplits;
   readonly text: string;
@@ -101,8 +101,8 @@ interface LocatedRouteOrMatch {
 }
 
 /**
- * Lists each route and its matches, all of which can split traffic. The route's own action or splits apply if no match
- * does. Preview matches are skipped.
+ * Lists each route of a VirtualServer and its `matches`, all of which can split traffic. A route's own action or splits
+ * apply if no match does. Matches that were added for the preview are skipped.
  */
 const listRoutesAndMatches = (object: KubeObject, serviceNames: ServiceNames): readonly LocatedRouteOrMatch[] => {
   const previewUpstreamNames = listPreviewUpstreamNames(object, serviceNames);

@@ -71,8 +71,8 @@ const buildPreviewAction = (routeOrMatch: ActionOrSplits, classifyUpstream: Clas
 };
 
 /**
- * Adds a preview match ahead of each match that routes to stable. A final one covers the requests that fall through to
- * the route's own action.
+ * Adds a preview entry to a VirtualServer route's `matches`, ahead of each entry that routes to stable. A final entry
+ * covers the requests that fall through to the route's own action.
  */
 const buildPreviewMatchOperations = (
   route: VirtualServerRouteEntry,
@@ -149,7 +149,7 @@ const insertPreviewMatches: PreviewRulesAdapter['open'] = (object, service, targ
   );
   if (matchOperations.length === 0) return problem(`no rule routes to Service ${service}`);
 
-  // One of stable's upstreams is copied for the preview only if a new preview match routes to that copy.
+  // A preview copy of a stable upstream is added only if one of the new `matches` entries routes to it.
   const matchesJson = JSON.stringify(matchOperations);
   const upstreamOperations: PatchOperation[] = [];
   for (const upstream of listUpstreams(object)) {
@@ -189,11 +189,12 @@ const listPreviewMatchesAndUpstreams: PreviewRulesAdapter['listRules'] = (object
 };
 
 /**
- * Previews are extra matches in the user's route, because the controller rejects a second VirtualServer for the same
- * host. The first match wins, and the route's own action is the fallback: https://github.com/nginx/kubernetes-ingress
- * at v5.5.4 (internal/configs/virtualserver.go, generateMatchesConfig).
+ * Implements previews as extra `matches` in the user's VirtualServer, because the controller rejects a second one for
+ * the same host. Preview matches use their own upstreams, and changing those upstreams' Service turns the preview on or
+ * off.
  *
- * Preview matches use their own upstreams. Changing those upstreams' Service turns the preview on or off.
+ * The first match wins, and the route's own action is the fallback: https://github.com/nginx/kubernetes-ingress at
+ * v5.5.4 (internal/configs/virtualserver.go, generateMatchesConfig)
  */
 export const f5PreviewAdapter: PreviewRulesAdapter = {
   open: insertPreviewMatches,

@@ -13,9 +13,9 @@ import {
 } from './virtual-server.ts';
 
 /**
- * A route whose single `action` the rollout rewrites as `splits`. The controller then generates two NGINX locations:
- * the path's location only jumps to the split's location, which has all settings. A route with `matches` or `splits` is
- * already generated that way.
+ * A VirtualServer route whose single `action` the rollout rewrites as `splits`. The controller then generates two NGINX
+ * locations. The one for the path only jumps to the one for the split, which has all settings. A route with `matches`
+ * or `splits` is already generated that way.
  *
  * Tested with NGINX 1.22. https://github.com/nginx/kubernetes-ingress at 0eb3072 (5.5):
  * internal/configs/virtualserver.go (generateDefaultSplitsConfig), version2/nginx.virtualserver.tmpl
@@ -191,8 +191,8 @@ const parseNginxSize = (size: string): number | null => {
 };
 
 /**
- * Reports an upstream's `client-max-body-size` that would stop working once the route uses `splits`. NGINX checks the
- * body size in the path's own location, but the upstream's limit then moves to the split's internal location, so large
+ * Reports an upstream's `client-max-body-size` that would stop working once the route uses `splits`. The limit then
+ * moves to the split's internal NGINX location. NGINX checks the size earlier, in the path's own location, so large
  * requests get a 413. https://github.com/nginx/kubernetes-ingress/issues/7937
  */
 const checkBodySizeLimit = (route: WeightedRoute, { rule, upstream }: ConvertedRule): readonly Finding[] => {
@@ -236,8 +236,9 @@ const checkLocationSnippets = (route: WeightedRoute, { rule, entry }: ConvertedR
 };
 
 /**
- * NGINX redirects `/pay` to the location `/pay/` only if that location proxies to an upstream itself, which it does not
- * with splits (ngx_http_proxy_module, proxy_pass: auto_redirect).
+ * Reports a path such as `/pay/`, to which NGINX would no longer redirect `/pay`. NGINX redirects only if the location
+ * itself proxies to an upstream, which is not the case with `splits` (ngx_http_proxy_module, proxy_pass:
+ * auto_redirect).
  */
 const checkTrailingSlashRedirect = (route: WeightedRoute, { rule, path }: ConvertedRule): readonly Finding[] => {
   const [, trimmedPath] = /^(?:\^~\s*)?(\/.*[^/])\/$/.exec(path) ?? [];

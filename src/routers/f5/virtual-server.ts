@@ -14,7 +14,10 @@ export interface VirtualServerSplit {
   readonly weight?: number;
 }
 
-/** The fields that a route and a match have in common. Either one action gets all requests, or splits share them. */
+/**
+ * The fields that a VirtualServer route and its `matches` have in common. Either one action gets all requests, or
+ * splits share them.
+ */
 export interface ActionOrSplits {
   readonly action?: VirtualServerAction;
   readonly splits?: readonly VirtualServerSplit[];
@@ -80,7 +83,10 @@ export const formatRouteFieldPath = (object: KubeObject, index: number): string 
 export const buildRoutePointer = (object: KubeObject, index: number): string =>
   `/spec/${getRoutesFieldName(object)}/${index}`;
 
-/** Returns the action of a backend, which is either a split or a route or match without splits. */
+/**
+ * Returns the `action` of a VirtualServer backend. The backend is an entry in `splits`, or a route or match that has no
+ * splits.
+ */
 export const getBackendAction = ({ fields }: Backend): VirtualServerAction => {
   const split: VirtualServerSplit = fields;
   return split.action ?? {};

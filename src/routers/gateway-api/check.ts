@@ -16,11 +16,11 @@ import { checkParentsAcceptRoute, listRouteParents } from './status.ts';
 
 /**
  * Linkerd's policy controller ignores the whole route if any rule has one of these filters, and its status does not
- * report that. Unknown fields, such as a rule's name, are only skipped.
+ * report that. Unknown fields, such as a rule's name, are only skipped. Up to 2.20, Linkerd cannot even parse CORS and
+ * ExternalAuth, because its types are from Gateway API 1.2.1 (gateway-api 0.16 for Rust).
  *
  * Source: github.com/linkerd/linkerd2 at version-2.16 to version-2.20,
- * policy-controller/k8s/index/src/outbound/index/http.rs and grpc.rs ("is not supported", "unknown filter"). Up to 2.20
- * it cannot even parse CORS and ExternalAuth, because its types are from Gateway API 1.2.1 (gateway-api 0.16 for Rust).
+ * policy-controller/k8s/index/src/outbound/index/http.rs and grpc.rs ("is not supported", "unknown filter").
  */
 const LINKERD_UNSUPPORTED_FILTERS = new Set(['RequestMirror', 'URLRewrite', 'ExtensionRef', 'CORS', 'ExternalAuth']);
 /**

@@ -4,7 +4,7 @@ import type { Ms } from '../../util/units.ts';
 import type { RelativeLimits } from '../base/weighted/adapter.ts';
 import { listParentStatuses } from './resources.ts';
 
-/** Describes how one Gateway API implementation behaves where the specification leaves room. */
+/** Describes how one Gateway API implementation behaves in areas that the specification leaves open. */
 export interface GatewayProfile {
   readonly name: string;
   readonly title: string;
@@ -14,15 +14,15 @@ export interface GatewayProfile {
   readonly settleMs: Ms;
   /**
    * What the route's `Accepted` condition proves in this implementation. V1 means that the current generation is on its
-   * way to the proxies. V0 means that the condition does not show when the proxies get it, so the rollout waits for
+   * way to the proxies. V0 means that the condition shows nothing about the proxies, so the rollout waits for
    * `settleMs`.
    */
   readonly accepted: 'V0' | 'V1';
   /** A description of when the implementation reports `Accepted`, for the table in the docs. */
   readonly acceptance: string;
   /**
-   * The status condition types which confirm that the proxies have the route. The rollout waits for those that are
-   * present. If one is not reported, the weight only counts as written (V0), and not as applied.
+   * The types of the status conditions which confirm that the proxies have the route. The rollout waits for those that
+   * are present. If one is missing, the weight counts only as stored by the API server (level V0).
    */
   readonly applied: readonly string[];
   readonly limits: RelativeLimits;
@@ -31,7 +31,10 @@ export interface GatewayProfile {
    * 0: https://gateway-api.sigs.k8s.io/geps/gep-1619/
    */
   readonly stickiness: string;
-  /** Set if `sessionPersistence` only pins a pod within the backend that the weights have chosen. */
+  /**
+   * Set if `sessionPersistence` pins a client to a pod but not to a version, because the weights choose the backend
+   * first.
+   */
   readonly holdsPodOnly?: true;
   /**
    * Set if the implementation's conformance reports include `RequestMirror` with `percent`
@@ -69,12 +72,12 @@ export const GENERIC_GATEWAY_PROFILE: GatewayProfile = {
 };
 
 /**
- * The known Gateway API implementations. The settle times of Traefik, Istio and Contour were measured on a local
- * cluster (under 0.8s). Those of cloud providers reflect their load balancers.
- * https://gateway-api.sigs.k8s.io/implementations/
+ * The known Gateway API implementations (https://gateway-api.sigs.k8s.io/implementations/). The `settleMs` of Traefik,
+ * Istio and Contour was measured on a local cluster (under 0.8s). That of cloud providers reflects their load
+ * balancers.
  *
  * The rollout never writes a rule whose weights are all 0. According to their source code, Istio and NGINX Gateway
- * Fabric then return 500, Traefik returns 503, and Contour drops the rule.
+ * Fabric would then return 500, Traefik would return 503, and Contour would drop the rule.
  */
 export const GATEWAY_PROFILES: readonly GatewayProfile[] = [
   {
@@ -273,7 +276,10 @@ export const listRouteGatewayProfiles = (object: KubeObject): readonly GatewayPr
   return profiles.length === 0 ? [GENERIC_GATEWAY_PROFILE] : [...new Set(profiles)];
 };
 
-/** Returns the longest settle time among the implementations that serve these routes. */
+/**
+ * Returns the longest time that a route change takes to reach the proxies, among the implementations that serve these
+ * routes.
+ */
 export const computeGatewaySettleMs = (objects: readonly KubeObject[]): Ms =>
   objects.length === 0
     ? GENERIC_GATEWAY_PROFILE.settleMs

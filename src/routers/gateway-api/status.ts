@@ -1,4 +1,4 @@
-// Reads what a route's parents report about it, to verify weights and to check that the route is served.
+// Reads the `status.parents` of a Gateway API route, to verify weights and to check that the route is served.
 import { createFinding, type Finding } from '../../findings/finding.ts';
 import { formatObjectRef } from '../../kube/objects/objects.ts';
 import type { Verification } from '../../model/traffic.ts';
@@ -64,8 +64,8 @@ const isConditionForCurrentGeneration = ({ observedGeneration = 0 }: RouteCondit
   observedGeneration > 0 && observedGeneration >= generation;
 
 /**
- * Checks one controller's status for one parent of a Gateway API route. Returns null if the status confirms the current
- * generation, so that the router's usual verification level applies.
+ * Checks one controller's status for one parent of a Gateway API route. Returns null if the status confirms that the
+ * current generation is on its way to the proxies.
  */
 const verifyParentStatus = (route: WeightedRoute, parent: string, status: RouteParentStatus): Verification | null => {
   const generation = route.object.metadata.generation ?? 0;
@@ -137,8 +137,8 @@ export const verifyGatewayRouteStatus = (route: WeightedRoute): Verification | n
 };
 
 /**
- * Explains why a parent does not serve the whole route, as a clause that follows the parent's name. Returns null if it
- * does.
+ * Explains why a parent, such as a Gateway, does not serve the whole route. The text is a clause that follows the
+ * parent's name. Returns null if the parent serves the route.
  */
 const describeParentRejection = (
   routeName: string,

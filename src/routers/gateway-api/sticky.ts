@@ -1,5 +1,5 @@
-// Implements `sticky: true` for HTTPRoutes. It does not use `sessionPersistence`, which is experimental, applies only
-// to pods in some controllers, and keeps sessions on the canary at weight 0
+// Implements `sticky: true` for HTTPRoutes without using the experimental `sessionPersistence` field. That field pins
+// only pods in some controllers, and keeps sessions on the canary at weight 0
 // (https://gateway-api.sigs.k8s.io/geps/gep-1619/).
 import type { Finding } from '../../findings/finding.ts';
 import { getApiGroup } from '../../kube/objects/objects.ts';

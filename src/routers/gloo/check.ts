@@ -46,8 +46,8 @@ const formatGlooStatus = (route: WeightedRoute, { state, text }: GlooStatus): st
   `Gloo ${state === 'Rejected' ? 'rejected' : 'reports a warning for'} ${formatObjectRef(route.ref)}: ${text}`;
 
 /**
- * Reports a route that Gloo has not accepted before the rollout. Even a Gloo warning blocks the rollout, because it
- * could not later be distinguished from a warning caused by the canary.
+ * Reports a route that Gloo has not accepted. Before the first write, even a Gloo warning blocks the rollout, because
+ * it could later be mistaken for one caused by the canary.
  */
 const buildNotAcceptedFinding = (route: WeightedRoute, glooStatus: GlooStatus): Finding =>
   createFinding(
@@ -83,8 +83,8 @@ const listActionUpstreamNames = (action: GlooRouteAction | undefined): readonly 
 };
 
 /**
- * Describes the routes that may reach stable indirectly, through a delegated RouteTable, an UpstreamGroup or an
- * Upstream. The rollout cannot split those in this object.
+ * Describes the Gloo routes that may reach stable indirectly, through a delegated RouteTable, an UpstreamGroup or an
+ * Upstream. The rollout cannot split their traffic by patching this object.
  */
 const describeIndirectRoutes = ({ object }: WeightedRoute): readonly string[] =>
   listGlooRoutes(object).flatMap(({ delegateAction, routeAction }, index) => {

@@ -37,7 +37,10 @@ import {
  */
 const DESTINATION_LIST_FORMAT: BackendListFormat = { weight: 'weight', getDefaultWeight: () => 0 };
 
-/** Describes a destination as a backend. `pointerPrefix` is the JSON Pointer to it within the backend's entry. */
+/**
+ * Works out a Gloo destination's name and keys, and whether it is stable, the canary or another Service.
+ * `pointerPrefix` is the JSON Pointer to the destination within its list entry.
+ */
 const describeGlooDestination = (
   destination: GlooDestination,
   pointerPrefix: string,

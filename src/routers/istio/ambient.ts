@@ -42,8 +42,8 @@ const isStableInAmbientMode = (cache: ObjectCache, target: Target): boolean => {
 };
 
 /**
- * Reports whether a VirtualService applies only to in-mesh calls (`mesh`, the default gateway), to them and to
- * gateways, or only to gateways.
+ * Returns which traffic a VirtualService applies to: only in-mesh calls (`mesh`, the default gateway), only gateways,
+ * or both.
  */
 const classifyMeshOrGatewayUse = (object: KubeObject): 'mesh' | 'both' | 'gateways' => {
   const { gateways = [], hosts = [] } = getVirtualServiceSpec(object);

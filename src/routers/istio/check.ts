@@ -78,7 +78,7 @@ const findOtherDeploymentSubset = (
   return isStableHost && isOtherDeploymentSubset(subset, serviceNames) ? subset : null;
 };
 
-// The checks in this section can reject a rollout.
+// The checks below report VirtualService settings that can block a rollout.
 
 /** Reports rules that delegate to another VirtualService, because their weights are in that object. */
 const checkDelegatedRules = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
@@ -140,8 +140,8 @@ const checkAmbiguousStableSubset = (
 };
 
 /**
- * Checks a VirtualService rule for a Service that selects both stable's pods and other Deployments' pods. The rule must
- * use stable's subset, so that traffic to the other pods does not count as stable's. Previews and mirrors would also
+ * Checks a VirtualService rule when the Service selects other Deployments' pods as well as stable's. The rule must use
+ * stable's subset, so that traffic to the other pods does not count as stable's. Previews and mirrors would also
  * capture that traffic, because they select destinations by host.
  */
 const checkSharedServiceSubsets = (
@@ -176,8 +176,8 @@ const checkSharedServiceSubsets = (
 };
 
 /**
- * Reports a route that references the Service but only other Deployments' subsets. The generic message, that no rule
- * routes to the Service, would be misleading here.
+ * Reports a VirtualService that references the Service, but only through subsets that belong to other Deployments. The
+ * generic message, that no rule routes to the Service, would be misleading here.
  */
 const checkStableSubsetIsRouted = (route: WeightedRoute, serviceNames: ServiceNames): readonly Finding[] => {
   const backends = route.rules.flatMap((rule) => rule.backends);
@@ -227,7 +227,7 @@ const checkExistingMirrors = (
   return findings;
 };
 
-// The checks in this section warn about behaviour that users may not expect.
+// The next two functions warn about VirtualService settings whose effects users may not expect.
 
 /**
  * Reports a partly qualified host such as `checkout.shop`, which may not resolve. Istiod treats any host with a dot as

@@ -123,7 +123,7 @@ interface SavedDestinationRuleSpec {
   readonly subsets?: unknown;
 }
 
-/** Returns true if a copied DestinationRule defines this subset for the canary's host. */
+/** Returns true if a DestinationRule that was copied for the canary Service defines this subset. */
 const hasCanarySubset = ({ namespace, canaryService, companions }: ServiceNames, subset: string): boolean =>
   companions.some(({ ref, body }) => {
     const { host, subsets }: SavedDestinationRuleSpec = asRecord(asRecord(body)['spec']);

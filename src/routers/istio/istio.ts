@@ -60,8 +60,8 @@ const createRouteDestinationParser = (
 };
 
 /**
- * The effective weight given to an Istio rule's only destination when its weight is 0, because it still gets all
- * traffic. The value is larger than any weight that the rollout writes, so that it cannot be mistaken for one.
+ * The effective weight of an Istio rule's only destination when its weight is 0, because it still gets all traffic. The
+ * value is far above the weights that the rollout normally writes, so that it is not mistaken for one.
  */
 const SOLE_DESTINATION_WEIGHT = 1_000_000;
 
@@ -162,7 +162,7 @@ const istioWeightedRouter = createWeightedRouter({
   // A VirtualService has a status only if istiod's analysis is on, and that status does not cover the proxies.
   rung: 'V0',
   // Istiod pushes a change once the mesh has been quiet for 100 ms, or after 10s at most (PILOT_DEBOUNCE_AFTER, _MAX).
-  // With few proxies, 0.1 to 0.7s was measured. Large meshes need seconds, and `drain` covers longer delays.
+  // With few proxies, 0.1 to 0.7s was measured. Large meshes need seconds, and the `drain` input covers longer delays.
   settleMs: 5000,
   writes: [
     '`spec.http[].route[].weight`, `spec.tls[].route[].weight`, `spec.tcp[].route[].weight`',

@@ -10,7 +10,7 @@ import { addHeaderCondition, type DestinationHeaders } from './virtual-service.t
 
 const buildStickyRuleName = ({ target }: StickyRoute): string => `canary-rollout-sticky-${target.service}`;
 
-/** Returns a copy with the field set to `value`, or without the field if `value` is empty. */
+/** Returns a copy of the object with the field set to `value`, or without the field if `value` has no keys. */
 const withFieldUnlessEmpty = (fields: UnknownRecord, field: string, value: UnknownRecord): UnknownRecord => {
   const { [field]: _old, ...others } = fields;
   return Object.keys(value).length === 0 ? others : { ...others, [field]: value };

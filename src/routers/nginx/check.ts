@@ -67,7 +67,8 @@ const checkIngressClass = ({ ref, object }: UserRoute): readonly Finding[] => {
 };
 
 /**
- * Lists the paths to the Service in all non-canary Ingresses of the namespace, because a split applies to all of them.
+ * Lists the paths to the Service in all non-canary Ingresses of the namespace, because the canary weight applies to all
+ * of them.
  */
 const listPathsAffectedBySplit = (
   { object, siblings }: UserRoute,

@@ -1,4 +1,5 @@
-// Identifies an Ingress's controller by its class, annotations and status, and whether it supports canary Ingresses.
+// Identifies an Ingress's controller from its class, annotations and status, to find out whether it supports canary
+// Ingresses.
 import {
   getIngressAnnotations,
   isNginxCanaryIngress,
@@ -60,8 +61,8 @@ const hasNginxClassOrAnnotations = (object: KubeObject): boolean =>
   NGINX_COMPATIBLE_CLASS.test(readIngressClass(object) ?? '') || hasNginxAnnotations(object);
 
 /**
- * Describes the Ingress's controller if it does not support canary annotations, as the start of a clause, with advice
- * on what to use instead. Returns null otherwise.
+ * Describes the Ingress's controller if it does not support canary annotations, and returns null otherwise. The result
+ * has the start of a clause for messages, and advice on what to use instead.
  */
 export const describeOtherIngressController = (
   object: KubeObject,
@@ -86,8 +87,8 @@ const CLASS_BY_ANNOTATION_PREFIX: readonly (readonly [prefix: RegExp, className:
 ];
 
 /**
- * Guesses the controller of an Ingress without a class from its annotations. This is only a hint for when no route was
- * found, because annotations can outlive a move to another controller.
+ * Guesses the controller of an Ingress without a class from its annotations. The guess is only used as a hint when no
+ * route was found, because annotations can outlive a move to another controller.
  */
 export const guessControllerFromAnnotations = (
   object: KubeObject,
@@ -102,8 +103,8 @@ export const guessControllerFromAnnotations = (
 };
 
 /**
- * Returns true if the Ingress's class, annotations or status show a controller that supports canary annotations.
- * Auto-detection selects only such Ingresses.
+ * Returns true for a non-canary Ingress whose class, annotations or status show a controller that supports canary
+ * annotations. Auto-detection selects only such Ingresses.
  */
 export const isNginxCompatibleIngress = (object: KubeObject): boolean =>
   !hasF5Annotations(object) &&

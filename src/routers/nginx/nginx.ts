@@ -203,15 +203,15 @@ const listIngressPortsForService = (object: KubeObject, service: string): readon
   listIngressPathsToService(object, service).map(({ port }) => toCanonicalJson(port));
 
 /**
- * Returns true if the canary weight also applies to another Ingress. A canary attaches to stable's NGINX upstream,
- * which all Ingress rules for the same Service port share (ingress-nginx, controller.go, `mergeAlternativeBackends`;
- * Traefik, pkg/provider/kubernetes/ingress-nginx/build.go).
+ * Returns true if the canary weight also applies to another Ingress. All Ingress rules for the same Service port share
+ * one NGINX upstream, to which the canary attaches (ingress-nginx, controller.go, `mergeAlternativeBackends`; Traefik,
+ * pkg/provider/kubernetes/ingress-nginx/build.go).
  */
 const sharesNginxUpstream: NonNullable<TrafficRouter['sharesSplit']> = (object, otherIngress, { name }) => {
   const ports = listIngressPortsForService(object, name);
   const otherPorts = listIngressPortsForService(otherIngress, name);
   // `otherPorts` is empty if the other Ingress reaches the same pods through a different Service. The canary weight
-  // does not apply to such an Ingress.
+  // then does not apply to that Ingress.
   return (
     readIngressClass(object) === readIngressClass(otherIngress) &&
     otherPorts.length > 0 &&

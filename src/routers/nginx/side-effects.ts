@@ -150,8 +150,9 @@ const toHostPathTypeKey = ({ host, path, fields }: NginxIngressPath): string =>
   toCanonicalJson([host, path === '' ? '/' : path, fields.pathType ?? null]);
 
 /**
- * If two Ingresses have the same path, the older one wins and the canary attaches to its Service (controller.go,
- * mergeAlternativeBackends). The admission webhook, if installed, rejects such a pair.
+ * Reports an older Ingress that routes the same path to another Service. The older Ingress wins, so the canary would
+ * attach to its Service (controller.go, mergeAlternativeBackends). The admission webhook, if installed, rejects such
+ * duplicate paths.
  */
 const checkOlderIngressConflicts = (userRoute: UserRoute, { service }: TargetWithServices): readonly Finding[] => {
   const { object, siblings } = userRoute;

@@ -80,8 +80,8 @@ const createWholePercentLimit = (versionClause: string): GranularityLimit => ({
 });
 
 /**
- * Limits weights to whole percentages unless the controller is known to support `canary-weight-total`. One that ignores
- * it would send the canary ten times the intended traffic.
+ * Limits weights to whole percentages unless the controller is known to support `canary-weight-total`. A controller
+ * that ignores the annotation would send the canary ten times the intended traffic.
  */
 export const findNginxGranularityLimit: NonNullable<TrafficRouter['findGranularityLimit']> = (cache, { routes }) => {
   for (const ref of routes) {

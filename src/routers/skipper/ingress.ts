@@ -87,8 +87,8 @@ const findServicesSharingWeights = (
 const PATH_ENTRY_POINTER = /^\/spec\/rules\/(\d+)\/http\/paths\/(\d+)$/;
 
 /**
- * Sorts path operations from the end of each list, so that their indexes stay valid. At the same index, a removal comes
- * before an insertion.
+ * Sorts JSON Patch operations on an Ingress's paths, highest index first, so that the indexes stay valid. At the same
+ * index, a removal comes before an insertion.
  */
 const sortOperationsLastIndexFirst = (operations: readonly PatchOperation[]): readonly PatchOperation[] => {
   const toOperationSortKey = ({ path, op }: PatchOperation): readonly [number, number, number] => {
@@ -146,7 +146,10 @@ const MAX_ANNOTATION_LENGTH = 4000;
 const buildServiceWeightPointer = (service: string): string =>
   `${DECODED_POINTER_PREFIX}/${escapePointerSegment(service)}`;
 
-/** The weight of each Service, according to the annotation. It applies to the whole Ingress. */
+/**
+ * The weight of each Service in the `zalando.org/backend-weights` annotation. A weight applies to all paths of the
+ * Ingress.
+ */
 type ServiceWeights = ReadonlyMap<string, number>;
 
 const parseBackendWeightsAnnotation = (
@@ -186,7 +189,10 @@ const buildWeightedBackend = (service: string, role: BackendRole, weights: Servi
   pair: '',
 });
 
-/** Lists a path's stable and canary backends, and all other backends whose weights are proportional to theirs. */
+/**
+ * Lists the stable and canary backends of a Skipper Ingress path. It also lists every other Service that shares a path
+ * with them, directly or transitively, because their weights are linked.
+ */
 const listPathGroupBackends = (
   group: PathGroup,
   sharingServices: ReadonlySet<string>,

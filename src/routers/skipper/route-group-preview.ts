@@ -34,7 +34,7 @@ import { parseRouteGroupRouteRank, wouldCanaryOutrankRoute } from './route-prior
 
 /**
  * A RouteGroup without `routes` has an implicit catch-all route, which must be made explicit when preview routes are
- * added. Its empty lists have no effect, and let cleanup recognise that the rollout added it.
+ * added. The empty lists have no effect, and let cleanup recognise that the rollout added this route.
  */
 const CATCH_ALL_ROUTE = { filters: [], methods: [], predicates: [] } as const;
 const isAddedCatchAllRoute = (route: RouteGroupRoute): boolean =>
@@ -79,8 +79,8 @@ const buildPreviewRoute = ({ route, stableBackend, backendCount }: ResolvedRoute
   });
 
 /**
- * Finds a RouteGroup route to another Service that would lose requests to the preview, because it outranks stable's
- * route but not the preview's copy of it.
+ * Finds a RouteGroup route to another Service that would lose requests to the preview. That happens if it outranks
+ * stable's route, but not the preview's copy of that route.
  */
 const findRouteOutrankedByPreview = (
   resolvedRoutes: readonly ResolvedRoute[],
@@ -179,10 +179,10 @@ const listPreviewRoutesAndBackends: PreviewRulesAdapter['listRules'] = (object, 
 };
 
 /**
- * Preview routes are appended to the user's RouteGroup, since Skipper picks the route with the most predicates in any
+ * Preview routes are appended to the user's RouteGroup, because Skipper picks the route with the most predicates in any
  * position. A second RouteGroup for the host would get a catch-all 404 route, which could outrank a user's route that
- * matches only the host: https://github.com/zalando/skipper at v0.27.65 (dataclients/kubernetes/hosts.go,
- * hostCatchAllRoutes).
+ * matches only the host. https://github.com/zalando/skipper at v0.27.65 (dataclients/kubernetes/hosts.go,
+ * hostCatchAllRoutes)
  */
 export const routeGroupPreviewAdapter: PreviewRulesAdapter = {
   open: appendPreviewRoutes,

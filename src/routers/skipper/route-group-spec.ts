@@ -46,7 +46,10 @@ export const DEFAULT_BACKENDS_POINTER = '/spec/defaultBackends';
 
 export const buildRouteBackendsPointer = (index: number): string => `/spec/routes/${index}/backends`;
 
-/** Finds the rule that splits the traffic of the route at this index, if that rule has a stable backend. */
+/**
+ * Finds the parsed backend list that serves the RouteGroup route at this index: its own `backends`, or
+ * `spec.defaultBackends`. Returns undefined if that list has no stable backend.
+ */
 export const findStableRuleForRoute = ({ object, rules }: WeightedRoute, index: number): RouteRule | undefined => {
   const route = listRouteGroupRoutes(object)[index] ?? {};
   const listPointer = usesDefaultBackends(route) ? DEFAULT_BACKENDS_POINTER : buildRouteBackendsPointer(index);

@@ -91,8 +91,8 @@ export const checkRouteGroupPriorities = (route: WeightedRoute): readonly Findin
 };
 
 /**
- * Returns true if a route from the `skipper-routes` annotation would lose its priority once the Ingress's own route has
- * this many extra predicates.
+ * Returns true if a route from the `skipper-routes` annotation could lose requests to the Ingress's own route, once
+ * that route gains `extraPredicates` predicates.
  */
 export const wouldOutrankAnnotationRoute = ({ metadata }: KubeObject, extraPredicates: number): boolean => {
   const { [SKIPPER_ROUTES_ANNOTATION]: customRoutes = '', [SKIPPER_PREDICATE_ANNOTATION]: ingressPredicates = '' } =

@@ -52,9 +52,9 @@ const findPodAffinitySetting = ({ sticky, strategy }: TraefikServiceEntry): stri
 };
 
 /**
- * Only `weighted.sticky` pins a client to a version. A cookie on a single service entry does not: by default it is
- * named after that service, and an explicit name is overwritten by whichever version responds (pkg/server/cookie,
- * pkg/server/service/loadbalancer/sticky.go).
+ * Reports a Traefik setting that pins a client to a pod but not to a version, which only `weighted.sticky` does. A
+ * cookie on a single service entry is named after that service by default. With an explicit name, whichever version
+ * responds overwrites it (pkg/server/cookie, pkg/server/service/loadbalancer/sticky.go).
  */
 const checkPodAffinity = (
   { text }: RouteRule,
@@ -126,7 +126,7 @@ export const checkTraefikService: NonNullable<RouteAdapter['check']> = (route, s
   return findings;
 };
 
-// The checks in this section cover side effects of adding a second service to an IngressRoute's rule.
+// The code below checks for side effects of adding a second service to an IngressRoute's rule.
 
 interface StableReference {
   readonly rule: RouteRule;
@@ -134,9 +134,9 @@ interface StableReference {
 }
 
 /**
- * Traefik names a rule's only service after the route. Once the rule has several, it names each after its Service and
- * port (fullServiceName). Rules for the same Service and port then share one definition, and the last rule's settings
- * apply to all.
+ * Reports IngressRoute rules that use different settings for the same Service port. Traefik names a rule's only service
+ * after the route, but names each of several after its Service and port (fullServiceName). Once the canary is added,
+ * the rules share one definition, and the last rule's settings apply to all.
  */
 const checkConflictingServiceSettings = (route: WeightedRoute, report: FindingFactory): readonly Finding[] => {
   const references: readonly StableReference[] = route.rules.flatMap((rule) =>

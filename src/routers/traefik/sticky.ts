@@ -1,6 +1,6 @@
 // Implements `sticky: true` for TraefikServices with Traefik's own cookie for weighted services. Traefik ignores and
-// replaces a cookie for a service that is missing or has weight 0, so a rollback only has to set the weights (v3.7.1,
-// pkg/server/service/loadbalancer/wrr/wrr.go, ServeHTTP and Add).
+// replaces a cookie for a service that is missing or has weight 0. A rollback therefore only has to set the weights
+// (v3.7.1, pkg/server/service/loadbalancer/wrr/wrr.go, ServeHTTP and Add).
 import {
   buildAddOperation,
   buildRemoveOperation,
@@ -34,9 +34,9 @@ const restoreStickyConfig = (route: StickyRoute): readonly PatchOperation[] => {
 };
 
 /**
- * Builds the operations that set a TraefikService's sticky cookie. The rollout uses its own cookie name, even if the
- * user has one. The cookie's value is a hash of namespace, Service and port (sticky.go, AddHandler), so under a fixed
- * name, a cookie from an earlier rollout would still be valid. The name includes the port, so that TraefikServices for
+ * Builds the operations that set a TraefikService's sticky cookie. Each rollout uses its own cookie name, even if the
+ * user has one. Under a fixed name, a cookie from an earlier rollout would stay valid, because its value only hashes
+ * namespace, Service and port (sticky.go, AddHandler). The name includes the port, so that TraefikServices for
  * different ports do not overwrite each other's cookie.
  */
 const buildStickyCookieOperations = (route: StickyRoute, stable: Backend | undefined): readonly PatchOperation[] => {

@@ -110,8 +110,8 @@ const normaliseSoleBackendWeight = (backends: readonly Backend[]): Pick<RouteRul
 };
 
 /**
- * Restores stable's original weight of 0, but only if it will be the rule's only service again. Next to a service that
- * was added since, weight 0 would stop its traffic.
+ * Restores stable's original weight of 0 in an IngressRoute rule, if stable will be its only service again. If another
+ * service was added since, weight 0 would stop stable's traffic.
  */
 const restoreSoleZeroWeight: NonNullable<RouteAdapter['restoreForm']> = (rule) => {
   const [firstBackend, ...others] = listBackendsByRole(rule, 'stable');
@@ -192,7 +192,10 @@ const ADVICE_BY_UNWEIGHTED_FORM: readonly (readonly [form: keyof TraefikServiceS
 const findUnweightedFormAdvice = (spec: TraefikServiceSpec): string | null =>
   ADVICE_BY_UNWEIGHTED_FORM.find(([form]) => spec[form] !== undefined)?.[1] ?? null;
 
-/** Explains an unusable TraefikService when auto-detection finds no route. */
+/**
+ * Explains why a TraefikService without weights cannot be used, for the message shown when auto-detection finds no
+ * route.
+ */
 const describeUnweightedTraefikService: NonNullable<TrafficRouter['describeOtherController']> = (object) => {
   if (object.kind !== 'TraefikService') return null;
   const wayOut = findUnweightedFormAdvice(getTraefikServiceSpec(object));

@@ -15,8 +15,8 @@ const RULE_BY_PROBLEM_KIND: Readonly<Record<CallProblem['kind'], RuleId>> = {
 };
 
 /**
- * Admission control also returns 403, and no Role can fix that. An RBAC denial differs in that it names the user and
- * the verb (k8s.io/apiserver, responsewriters).
+ * Returns true for a 403 from admission control, which no Role can fix. An RBAC denial is also a 403, but names the
+ * user and the verb (k8s.io/apiserver, responsewriters).
  */
 const isAdmissionRejection = ({ kind, message }: CallProblem): boolean =>
   kind === 'forbidden' && /^admission webhook "| is forbidden: (?!User ")/.test(message);
@@ -27,7 +27,10 @@ const isAdmissionRejection = ({ kind, message }: CallProblem): boolean =>
  */
 const LOOPBACK_SERVER_URL = /^https?:\/\/(?:localhost|127(?:\.\d+){3}|\[::1\]|0\.0\.0\.0)(?::|\/|$)/;
 
-/** Suggests checking the network only if a request was sent and got no response. */
+/**
+ * Returns advice for a failed connection to the API server. The advice does not mention the network if the credentials
+ * were rejected, or if no request was sent.
+ */
 const formatConnectionAdvice = (server: string, problem: CallProblem): string => {
   const { kind } = problem;
   const localCause = problem.kind === 'unreachable' ? problem.local : undefined;

@@ -33,9 +33,10 @@ export const checkClusterCredentialsExpiry = (expiresAt: Ms | null, now: Ms, pla
 
 /**
  * Reports metrics provider credentials that expire during the rollout, which would roll back a good version for lack of
- * data. If the expiry time is only estimated, the finding is a warning. A token that is passed in a header causes an
- * error only if it is certain to expire while the analysis needs it. `scrapesPods` is true if counters are also scraped
- * directly from the pods.
+ * data.
+ *
+ * The finding is only a warning if the expiry time is estimated. For a token in a header, it is an error only if the
+ * canary analysis depends on the provider. `scrapesPods` is true if counters are also scraped directly from the pods.
  */
 export const checkMetricsCredentialsExpiry = (
   { source, now }: { readonly source: Pick<MetricsProvider, 'credentialEnds'> | null; readonly now: Ms },

@@ -75,8 +75,8 @@ const listRequestedImages = ({ images, manifest }: Pick<Spec, 'images' | 'manife
 };
 
 /**
- * Reports image names that look like a mistake. Config validation only logs a warning for them, so this repeats it as a
- * finding, which `command: plan` shows in its report and in the report's first line.
+ * Reports image names that look like a mistake. Config validation only logs a warning for them. Repeating it as a
+ * finding makes it appear in the report of `command: plan`, including its first line.
  */
 export const checkSuspectImageNames = (spec: Pick<Spec, 'images' | 'manifest'>): readonly Finding[] => {
   const findings: Finding[] = [];

@@ -11,8 +11,8 @@ import type { ManagingTool } from '../../kube/objects/owner.ts';
 type FieldPathToken = { readonly kind: 'field' | 'entries' | 'entry'; readonly text: string };
 
 /**
- * Splits a path such as `spec.rules[0].backendRefs[checkout].weight` into tokens. Brackets select all list entries
- * (`[0]`, `[]`), the entry with that name, or the entry with another field value (`route[destination.host=checkout]`).
+ * Splits a path such as `spec.rules[0].backendRefs[checkout].weight` into tokens. `[0]` and `[]` select all entries of
+ * a list. `[checkout]` selects the entry with that name, and `[destination.host=checkout]` selects by another field.
  */
 const tokenizeFieldPath = (field: string): readonly FieldPathToken[] =>
   [...field.matchAll(/([^.[\]]+)|\[([^\]]*)\]/g)].map(([, name, entry = '']): FieldPathToken => {
@@ -95,7 +95,7 @@ const formatOwnerMetadataYaml = ({ name, namespace }: ManagingTool): readonly st
 
 /**
  * A note for the Argo CD snippet. With RespectIgnoreDifferences, a sync leaves a custom resource's whole list unchanged
- * if a field in it is ignored, so later edits to that list in git are not applied:
+ * if a field in it is ignored. Later edits to that list in git are then not applied:
  * https://github.com/argoproj/argo-cd/issues/17694
  */
 const ARGO_CD_NOTE = ['# While this is set, a sync does not update these lists. Remove it to change them in git.'];

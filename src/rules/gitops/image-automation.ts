@@ -18,8 +18,8 @@ const KEEL_POLICY_KEY = 'keel.sh/policy';
 const KEEL_UPDATE_POLICY = /^(all|major|minor|patch|force)$|^(glob|regexp):/;
 
 /**
- * A Keel policy is only a warning, because the Deployment does not show whether Keel is running or whether the next tag
- * matches the policy.
+ * Warns about a `keel.sh/policy` on stable. It is not an error, because the Deployment does not show whether Keel is
+ * running or whether the next tag matches the policy.
  */
 export const checkKeelPolicy = ({ cache, target }: CheckContext, report: ReportFinding): void => {
   const ref = getDeploymentRef(target, 'stable');

@@ -87,16 +87,19 @@ const checkFluxV1Ownership = ({ cache }: CheckContext, report: ReportFinding, re
 
 type OwnerReference = NonNullable<KubeObject['metadata']['ownerReferences']>[number];
 
-/** An owner such as a ConfigMap, a ClusterRole or a SIG Apps Application usually exists only for garbage collection. */
+/**
+ * The API groups of owners that usually exist only for garbage collection, such as a ConfigMap, a ClusterRole or a SIG
+ * Apps Application.
+ */
 const PASSIVE_OWNER_GROUPS = ['', 'rbac.authorization.k8s.io', 'app.k8s.io'];
 
 const isGarbageCollectionOnlyOwner = (owner: OwnerReference): boolean =>
   PASSIVE_OWNER_GROUPS.includes(getApiGroup(owner));
 
 /**
- * Reports owner references without `controller: true`, which operators often omit. Such an owner may exist only for
- * garbage collection, so `allow` can override the error. Owners with `controller: true` are rejected before the cluster
- * checks run.
+ * Reports owner references that lack `controller: true`, a field that operators often omit. The owner may exist only
+ * for garbage collection, so the `allow` input can override the error. Owners with `controller: true` are rejected
+ * earlier in pre-flight.
  */
 const checkOwnerReferences = ({ cache, spec, target }: CheckContext, report: ReportFinding): void => {
   // Reports an object's owner references that lack `controller: true`. If `rejectionAdvice` is null, they are only

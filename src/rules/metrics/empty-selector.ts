@@ -22,8 +22,8 @@ export type LabelTest = Pick<LabelMatcher, 'text' | 'label' | 'matches'>;
  */
 export interface SeriesIndex {
   /**
-   * Reports whether any series satisfies these matchers now or did so recently (`past`). `unknown` means that none does
-   * now, and that no history is available.
+   * Reports whether any series satisfies these matchers at present (`now`), or did so recently (`past`). `unknown`
+   * means that none does at present, and that no history is available.
    */
   has(metric: string, matchers: readonly LabelTest[]): Promise<SeriesPresence>;
   /** Returns the labels of some series that satisfy the matchers, each with one example value. */
@@ -83,8 +83,8 @@ export const checkEmptySelector = async (
     siblings.flatMap((other) => listMatchersRequiringLabel(other).map(({ label }) => label)),
   );
   const newLabelMatchers = requiredMatchers.filter(({ label }) => !siblingLabels.has(label));
-  // Matchers that also appear in the metric's other selectors only identify the workload. The search for matching
-  // series leaves them out and covers all workloads, because stable itself may not have had a failure yet.
+  // Label matchers that also appear in the metric's other selectors only identify the workload. They are left out of
+  // the search, so that it covers all workloads, because stable may not have had a failure yet.
   const otherMatchers = others.flatMap(({ matchers }) => matchers);
   const distinctMatchers = requiredMatchers.filter(
     (candidate) => !otherMatchers.some((other) => hasSameOperatorAndValue(candidate, other)),
@@ -122,15 +122,15 @@ export const checkEmptySelector = async (
       if (!hasSeriesExisted(labelPresence) || !distinctMatchers.includes(matcher)) return EMPTY_DIAGNOSIS;
       const valueDiagnosis = await checkUnknownLabelValue(seriesIndex, emptySelector, unmatched);
       if (others.length > 0) return valueDiagnosis;
-      // With no other selector to compare with, a matcher without series may simply name pods or a Service that have
-      // had no failure yet. Warnings about its value are therefore dropped, and only errors are kept.
+      // A matcher without series may simply name pods or a Service that have had no failure yet. With no other selector
+      // to compare with, warnings about its value are dropped, and only errors are kept.
       return { ...valueDiagnosis, findings: valueDiagnosis.findings.filter(isErrorFinding) };
     }),
   );
   return mergeDiagnoses(diagnoses);
 };
 
-/** A matcher that no series satisfies. */
+/** A PromQL label matcher that no series of the metric satisfies. */
 interface UnmatchedMatcher {
   readonly metric: string;
   readonly matcher: LabelMatcher;
@@ -144,9 +144,8 @@ interface UnmatchedMatcher {
 const hasSeriesExisted = (presence: SeriesPresence): boolean => presence === 'now' || presence === 'past';
 
 /**
- * Reports a matcher on a label that only other apps' series have, so that stable's failures would never match. This is
- * checked only if the label also appears on successful requests. In that case stable's series would already have it if
- * stable used it.
+ * Reports a matcher on a label that only other apps' series have, so that stable's failures would never match. The
+ * label must also appear on successful requests. Only then would stable's series already have it if stable used it.
  */
 const checkLabelsOnlyOtherAppsUse = async (
   seriesIndex: SeriesIndex,
@@ -193,8 +192,9 @@ const checkLabelsOnlyOtherAppsUse = async (
 };
 
 /**
- * Reports a matcher on a label that series used to have, but none has now. A label that appears only on failures may
- * just be absent at the moment. It is therefore reported only if series that did not match the matcher had it too.
+ * Reports a matcher on a label that series used to have, but that none has now. A label that appears only on failures
+ * may just be absent at the moment. The label is therefore reported only if series outside the selection, such as
+ * successful requests, had it too.
  */
 const checkRemovedLabels = async (
   seriesIndex: SeriesIndex,

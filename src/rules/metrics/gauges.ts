@@ -9,9 +9,9 @@ const RATE_OPERATION = /(?:^|_)(?:i?rate|increase|i?delta|deriv|ratio|mean|avg)(
 const RATE_OPERATION_WITH_WINDOW = /(?:^|_)(?:i?rate|increase|i?delta|deriv|mean|avg)(?:\d+[smhdwy])+(?:_|$)/;
 
 /**
- * True if a metric's name looks like a rate from a recording rule. Such rules are named `level:metric:operations`
- * (https://prometheus.io/docs/practices/rules/), so a name with only two parts counts only if it also has a time
- * window, as in `rate5m`. A recorded sum does not count, because it is still a counter.
+ * True if a metric's name looks like a rate from a recording rule, which is named `level:metric:operations`
+ * (https://prometheus.io/docs/practices/rules/). A name with only two parts also needs a time window, as in `rate5m`. A
+ * recorded sum does not count, because it is still a counter.
  */
 export const isRecordedRate = (name: string): boolean => {
   const parts = name.split(':');

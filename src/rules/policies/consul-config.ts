@@ -37,7 +37,8 @@ const isConfigEntryForService =
     (kind === SERVICE_INTENTIONS.kind ? asRecord(asRecord(spec)['destination'])['name'] : metadata.name) === service;
 
 const CONSUL_CONSEQUENCES: Readonly<Record<string, string>> = {
-  // See recordServiceProtocol in Consul's agent/consul/discoverychain/compile.go.
+  // Consul requires all services of a splitter to use the same protocol. See recordServiceProtocol in Consul's
+  // agent/consul/discoverychain/compile.go.
   [SERVICE_DEFAULTS.kind]:
     'the canary would use the protocol from ProxyDefaults, or tcp, and Consul rejects a splitter across two protocols',
   [SERVICE_INTENTIONS.kind]: 'the canary would have different authorization rules than stable',

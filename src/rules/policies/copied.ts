@@ -35,8 +35,8 @@ type ConsequenceDescriber = (
 ) => string;
 
 /**
- * Describes the effect of a NetworkPolicy that selects stable's pods but not the canary's. For each of ingress and
- * egress, the canary is unrestricted if no other policy selects it, and otherwise limited to what the other policies
+ * Describes the effect of a NetworkPolicy that selects stable's pods but not the canary's, separately for ingress and
+ * egress. The canary is unrestricted if no other policy selects it. Otherwise it is limited to what the other policies
  * allow.
  */
 const describeNetworkPolicyGap: ConsequenceDescriber = (policy, policies, { pods }, { deployment }) => {
@@ -110,7 +110,10 @@ const describeMissingCopy = (target: Target, kind: CopiedKind, name: string, con
   return { kind, name, fact, consequence, advice: formatCopyPermissionAdvice(kind) };
 };
 
-/** Reports objects of this kind that cover only one version and are not copied for the other. */
+/**
+ * Reports policies of this kind, such as NetworkPolicies, that cover only one version. A policy that the rollout copies
+ * for the canary is not reported.
+ */
 export const checkPoliciesCoverBothVersions = (
   context: CheckContext,
   report: ReportFinding,

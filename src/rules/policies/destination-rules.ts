@@ -22,10 +22,10 @@ export const listActiveDestinations = (spec: unknown): readonly UnknownRecord[] 
     .map(({ destination }) => asRecord(destination));
 
 /**
- * Warns about a VirtualService that routes to a subset of stable which no DestinationRule defines. Such requests get a
+ * Warns about a VirtualService that routes to a subset of stable which no DestinationRule defines. Requests to it get a
  * 503 (https://github.com/istio/istio/issues/6335). The canary uses no subset, so it would appear to fix those errors
- * until the release ends. This is not an error, because the subset may be defined in another namespace, which is not
- * read.
+ * until the release ends. The finding is only a warning, because the subset may be defined in another namespace, which
+ * is not read.
  */
 const checkUndefinedSubsets = (context: CheckContext, report: ReportFinding): void => {
   const { namespace, service, routes, router } = context.target;

@@ -104,8 +104,8 @@ const selectEffectivePolicies = (
   ]);
 
 /**
- * Lists the route rules for stable whose backends Envoy Gateway puts into a single Envoy cluster, which it does if none
- * of them has filters.
+ * Lists the route rules that have stable as a backend, and no backend with filters. Envoy Gateway puts all backends of
+ * these rules into a single Envoy cluster per rule.
  */
 const listRulesSharingEnvoyCluster = (spec: UnknownRecord, { service }: Target): readonly UnknownRecord[] =>
   asArray(spec['rules'])
@@ -118,9 +118,10 @@ const listRulesSharingEnvoyCluster = (spec: UnknownRecord, { service }: Target):
     });
 
 /**
- * Reports consistent hashing that makes Envoy Gateway ignore weights. It puts all backends of a rule into one Envoy
- * cluster, with their weights as locality weights. From 1.5.0, Maglev hashing ignores those weights, so traffic is
- * split by pod count. A backend with filters gets its own cluster and keeps its weight.
+ * Reports consistent hashing that makes Envoy Gateway ignore weights. Envoy Gateway puts all backends of a rule into
+ * one Envoy cluster, with their weights as locality weights. From 1.5.0, Maglev hashing ignores those weights, so
+ * traffic is split by pod count. A backend with filters gets its own cluster and keeps its weight.
+ *
  * See https://github.com/envoyproxy/gateway at v1.9.0: internal/xds/translator/cluster.go (buildXdsCluster,
  * ConsistentHash), internal/ir/xds.go (NeedsClusterPerSetting); https://github.com/envoyproxy/gateway/issues/9775
  */

@@ -69,8 +69,8 @@ const listStableUpstreamRefs = (
 };
 
 /**
- * Lists the reads of stable's Gloo Upstreams. RBAC often forbids them, because Upstreams are usually in Gloo's
- * namespace, which the rollout's Role does not cover. See docs/routers/gloo.md.
+ * Returns the API requests that read stable's Gloo Upstreams. RBAC often forbids them, because Upstreams are usually in
+ * Gloo's namespace, which the rollout's Role does not cover. See docs/routers/gloo.md.
  */
 export const listGlooUpstreamReads = ({ cache, target }: CheckContext): readonly ListRef[] =>
   target.canaryService === null || getWorkloadKind(target).canary === 'borrowed'

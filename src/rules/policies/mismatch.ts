@@ -72,7 +72,10 @@ export interface PolicyMismatch {
   readonly severity?: Finding['severity'];
 }
 
-/** Reports a policy mismatch. If the rule is an error, the user can allow it with `KIND/NAME`. */
+/**
+ * Reports a policy that treats stable and the canary differently. If the finding is an error, the user can override it
+ * with `allow: KIND/NAME`.
+ */
 export const reportPolicyMismatch = (
   report: ReportFinding,
   rule: RuleId,
@@ -85,8 +88,8 @@ export const reportPolicyMismatch = (
 };
 
 /**
- * Formats the advice for a policy that the canary gets no copy of. The advice asks for RBAC permissions, because the
- * rollout copies such a policy by default if it has them.
+ * Formats the advice for a policy that is not copied for the canary. The advice asks for RBAC permissions, because the
+ * rollout copies the policy by default when it is allowed to.
  */
 export const formatCopyPermissionAdvice = (kind: string): string =>
   `Missing RBAC permissions to copy it for the canary. Grant get, list, create, patch and delete on ${kind} objects.`;

@@ -1,5 +1,5 @@
-// Reports Prometheus monitors, such as ServiceMonitors, that do not scrape the canary's pods, or that label the
-// canary's series so that a metric's query misses them.
+// Reports Prometheus monitors, such as ServiceMonitors, that do not scrape the canary's pods. It also reports monitors
+// whose labels make a metric's query miss the canary's series.
 
 import type { RollbackRisk } from '../../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../../findings/metric-allowances.ts';
@@ -40,7 +40,10 @@ const listMetricsServices = (cache: ObjectCache, target: Target): readonly Metri
   return stable === null ? [] : findStableOnlyMetricsServices(cache, target, stable, existingCanary);
 };
 
-/** Explains why a metrics Service cannot be copied for the canary. API server rejections are left to the dry run. */
+/**
+ * Explains why a Service that exposes stable's metrics port cannot be copied for the canary. Rejections by the API
+ * server are found later, by a dry run.
+ */
 const explainServiceCopyObstacles = (
   metricsService: MetricsService,
   cache: ObjectCache,
@@ -87,8 +90,8 @@ const checkMetricsServiceMonitors = ({ cache, target, spec }: CheckContext, repo
 };
 
 /**
- * Lists the series labels that hold the name of the scraped Service: always `service`, and `job` unless the Service has
- * the label named by `jobLabel` (prometheus-operator@0022663, generateServiceMonitorConfig in
+ * Lists the series labels that hold the name of the scraped Service. These are `service`, and `job` unless the Service
+ * has the label named by `jobLabel` (prometheus-operator@0022663, generateServiceMonitorConfig in
  * pkg/prometheus/promcfg.go). Returns none if the monitor uses relabeling or `honorLabels`.
  */
 const listLabelsHoldingServiceName = (
@@ -209,10 +212,9 @@ const listLabelsCopiedFromService = ({
   });
 
 /**
- * Reports a PromQL label matcher that would count the canary's series as stable's, because the label comes from the
- * Service and is the same for both versions. The canary's copy of the Service must keep stable's labels, or no
- * ServiceMonitor would select it. The finding is only a warning, because the series may come from another scrape
- * target.
+ * Reports a PromQL label matcher that would count the canary's series as stable's. The label comes from the Service,
+ * and the canary's copy must keep stable's labels so that a ServiceMonitor selects it. The finding is only a warning,
+ * because the series may come from another scrape target.
  */
 const checkSharedServiceLabel = (
   { target }: CheckContext,
@@ -240,8 +242,8 @@ const checkSharedServiceLabel = (
 };
 
 /**
- * Reports metrics that would miss the canary's series or count them as stable's. Such a metric has data for stable, so
- * no other check notices before the canary gets traffic.
+ * Reports metrics that would miss the canary's series or count them as stable's. These metrics have data for stable, so
+ * no other check would notice before the canary gets traffic.
  */
 const checkMetricsAgainstMonitorLabels = (context: CheckContext, report: ReportFinding): void => {
   const { cache, spec, target } = context;

@@ -152,8 +152,8 @@ const checkPoliciesCoverPreviewPod = (context: CheckContext, report: ReportFindi
 
 export const previewPoliciesCheck = defineRule({
   name: 'preview-policies',
-  // The authentication policy kinds are in `optionalReads` instead of `lists`. If RBAC forbids listing one, this check
-  // reports an error itself, whereas pre-flight would only report the kind as not checked.
+  // The authentication policy kinds are in `optionalReads`, so that this check can report an error if RBAC forbids
+  // listing one. In `lists`, the kind would only be reported as not checked.
   optionalReads: listAuthPolicyReads,
   extraPermissions: ROUTE_AUTH_POLICY_KINDS.map((type) =>
     buildOptionalListPermission(type, 'detect authentication policies that do not cover a preview'),

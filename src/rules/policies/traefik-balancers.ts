@@ -20,9 +20,8 @@ const listServicesPerRoute = ({ spec }: KubeObject): readonly (readonly unknown[
   asArray(asRecord(spec)['routes']).map((route) => asArray(asRecord(route)['services']));
 
 /**
- * Lists the backend entries for which Traefik names the load balancer after the Service and port, so that other objects
- * may share it. These are all backends of a TraefikService, and the backends of an IngressRoute's routes that have
- * several.
+ * Lists the backends whose load balancer Traefik names after the Service and port, so that other objects may share it.
+ * These are all backends of a TraefikService, and those of IngressRoute rules with several backends.
  */
 const listSharedBalancerEntries = (object: KubeObject): readonly unknown[] => {
   if (object.kind === INGRESS_ROUTE.kind)

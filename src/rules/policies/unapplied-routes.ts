@@ -26,8 +26,8 @@ const isLinkerdRoute = (route: KubeObject): boolean =>
   );
 
 /**
- * A ServiceProfile is named after its Service, such as `checkout.shop.svc.` followed by the cluster domain. Returns
- * these prefixes for the routes' parent Services.
+ * Returns the name prefixes of the Linkerd ServiceProfiles for the routes' parent Services, such as
+ * `checkout.shop.svc.`. The cluster domain follows the prefix.
  */
 const listServiceProfilePrefixes = ({ cache, target }: CheckContext): readonly string[] => {
   const prefixes: string[] = [];
@@ -160,8 +160,8 @@ const checkLinkerdOpaquePorts = (
 };
 
 /**
- * With `istio.io/ingress-use-waypoint`, gateway traffic also goes through the waypoint, so a route on each splits it
- * twice: https://github.com/istio/istio/pull/52985
+ * Reports a rollout that splits both a Gateway's route and a waypoint's route. With `istio.io/ingress-use-waypoint`,
+ * gateway traffic also goes through the waypoint, and is split twice: https://github.com/istio/istio/pull/52985
  */
 const checkWaypointDoubleSplit = (
   { target }: CheckContext,

@@ -92,8 +92,8 @@ const isIngress = (object: KubeObject): boolean => isSameKind(object, INGRESS);
 
 /**
  * True if the Ingress or route sends traffic to the Service, even if the rollout could not split that traffic. The
- * router adapters for the object's kind decide, because they know how to read its weights. If no adapter recognises an
- * Ingress, its standard backend fields decide.
+ * routers that support the object's kind decide this, because they can read its weights. For an Ingress that no router
+ * recognises, the standard backend fields are used.
  */
 const routesToService = ({ paths, target }: RuleContext, object: KubeObject, name: string): boolean => {
   const { namespace, subsets } = target;

@@ -15,8 +15,8 @@ import { toSanitizedLine } from '../../workloads/deployment/read/shape.ts';
 import type { CheckContext, ReportFinding } from '../define-rule.ts';
 
 /**
- * With ingress-nginx, Ingresses are listed in all namespaces. Most credentials lack that permission, so the read is
- * optional.
+ * Returns a request that lists Ingresses in all namespaces, if the router is ingress-nginx. Most credentials lack that
+ * permission, so pre-flight continues if it fails.
  */
 export const listClusterWideIngressReads = ({ router, routes }: Target): readonly ListRef[] =>
   router === 'nginx' ? routes.slice(0, 1).map((ref) => createListRef(ref, '')) : [];
@@ -32,8 +32,9 @@ const listIngressHostPaths = (
   );
 
 /**
- * ingress-nginx matches a canary Ingress to a rule by host and path, across namespaces
- * (https://github.com/kubernetes/ingress-nginx/issues/9944). The router itself checks the rollout's own namespace.
+ * Reports a canary Ingress in another namespace that has the same host and path as the route. Ingress-nginx matches
+ * canaries to rules across namespaces (https://github.com/kubernetes/ingress-nginx/issues/9944). The rollout's own
+ * namespace is checked by the nginx router.
  */
 export const checkCanaryIngressesInOtherNamespaces = ({ cache, target }: CheckContext, report: ReportFinding): void => {
   const canaryIngresses = listClusterWideIngressReads(target)

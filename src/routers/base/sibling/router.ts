@@ -37,7 +37,7 @@ import {
 export const toRouteChangedWarnings = (findings: readonly Finding[]): readonly Finding[] =>
   findings.map((finding) => ({ ...finding, rule: 'route-changed', severity: 'warning', code: 'route-changed' }));
 
-/** Defines a router whose weight is in a second object of the route's kind. */
+/** Defines a router that sets the canary weight on a copy of the user's route, such as a canary Ingress. */
 export interface SiblingRouterDefinition {
   readonly name: string;
   readonly title: string;
@@ -60,8 +60,8 @@ const listSiblingRouterPermissions = ({ kind, readsSiblings }: SiblingRouteAdapt
 const buildSiblingRouterCapabilities = ({ adapter, settleMs }: SiblingRouterDefinition): RouterCapabilities => ({
   unit: 'requests',
   granularity: 10_000 / adapter.parts,
-  // A weight can only be confirmed as written (V0). For route kinds that split through a second object, the status does
-  // not show whether the proxies have applied it.
+  // The canary weight can only be confirmed as stored by the API server (level V0). The route's status does not show
+  // whether the proxies have applied it.
   rung: 'V0',
   settleMs,
   zeroWeightEntry: true,
@@ -99,8 +99,8 @@ const describeUnsupportedTraffic = (
 const NO_SERVICE_REASON = 'it needs a Service that selects the stable pods';
 
 /**
- * Reads the canary weight from the canary's copies of all routes, which must agree. Fails with a message that names two
- * copies if they disagree.
+ * Reads the canary weight from the route copies that send traffic to the canary. If two copies have different weights,
+ * it fails with a message that names both.
  */
 const readCommonCanaryWeight = (
   pairs: readonly SiblingPair[],

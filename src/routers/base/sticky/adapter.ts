@@ -25,8 +25,8 @@ export interface StickyAdapter {
   /** Checks that the route supports sticky sessions, before the first write. */
   readonly check: (route: StickyRoute) => readonly Finding[];
   /**
-   * Returns the route without the rules that were added to match the sticky session cookie, so that the code that sets
-   * weights does not see them. All other rules keep their indexes.
+   * Returns the route without the added rules that match the sticky session cookie. The code that sets weights must not
+   * see them. All other rules keep their indexes.
    */
   readonly hide?: (route: StickyRoute) => KubeObject;
   /** Returns the user's original value of a field that `write` replaces. */

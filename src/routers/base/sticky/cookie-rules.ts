@@ -5,8 +5,8 @@
 // canary (fluxcd/flagger#1647).
 //
 // The rules that match the sticky session cookie stay in the route from the first canary backend to the end of the
-// rollout. While they are not needed, they match a value that no client has. Rule indexes therefore never move, and the
-// watchdog's rollback patch, which is built before the first weight, stays valid.
+// rollout. While they are not needed, they match a value that no client has. Rule indexes therefore never move, which
+// keeps the rollback patch valid that was prepared in advance for the watchdog.
 import type { Finding } from '../../../findings/finding.ts';
 import { buildAddOperation, buildRemoveOperation, type PatchOperation } from '../../../kube/objects/json-patch.ts';
 import type { KubeObject } from '../../../kube/objects/objects.ts';
@@ -28,16 +28,16 @@ export interface SourceRule {
 export interface CookieRuleFormat {
   readonly kinds: string;
   /**
-   * The name of the field in `spec` that lists the route's rules. The next member, `matches`, names the field that
-   * lists a rule's matches.
+   * `list` names the field of `spec` that holds the route's rules. `matches` names the field of a rule that holds its
+   * match conditions.
    */
   readonly list: string;
   readonly matches: string;
   /** The field of a backend that holds its response headers. */
   readonly headers: string;
   /**
-   * Where the rules that match the sticky session cookie are inserted. They go directly before the rule that they copy
-   * if the router uses the first match, and otherwise at the end.
+   * Where the rules that match the sticky session cookie are inserted. If the router uses the first matching rule, they
+   * go directly before the rule that they copy. Otherwise they go at the end.
    */
   readonly position: 'before' | 'end';
   readonly rules: RouteAdapter['parseRules'];
@@ -94,8 +94,8 @@ const listCookieRules = (format: CookieRuleFormat, route: StickyRoute): readonly
 };
 
 /**
- * Hides the rules that match the sticky session cookie by replacing them with empty rules, so that other rules keep
- * their indexes. Such rules at the end of the list are dropped instead.
+ * Replaces the rules that match the sticky session cookie with empty rules, so that other rules keep their indexes.
+ * Cookie rules at the end of the list are dropped instead.
  */
 const withoutCookieRules = (format: CookieRuleFormat, route: StickyRoute): KubeObject => {
   const cookieRuleIndexes = new Set(listCookieRules(format, route).map(({ index }) => index));

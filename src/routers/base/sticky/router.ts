@@ -70,8 +70,8 @@ const mergeIntoForwardPatches = (
 };
 
 /**
- * Adds support for `sticky: true` to a router. Apply this after the preview and mirror wrappers, because it must hide
- * from them the route rules that it adds to match the session cookie.
+ * Adds support for `sticky: true` to a router. Apply this wrapper after those for previews and mirroring, which must
+ * not see the route rules that match the session cookie.
  */
 export const withStickySessions = (router: TrafficRouter, adapter: StickyAdapter): TrafficRouter => {
   const withoutCookieRules = (cache: ObjectCache, target: Target): ObjectCache => {

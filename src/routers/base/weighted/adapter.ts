@@ -47,7 +47,8 @@ export interface RouteRule {
   readonly signature: string;
   readonly backends: readonly Backend[];
   /**
-   * Adapter-specific data on how the rule was written, which is used to restore it. Null for a plain list of backends.
+   * Records how the user wrote the route rule, so that cleanup can restore that form. Null for a plain list of
+   * backends.
    */
   readonly form: Json;
 }
@@ -73,9 +74,8 @@ export interface RuleRecord {
   readonly text: string;
   readonly signature: string;
   /**
-   * The factor by which all of the rule's weights are multiplied during the rollout, so that stable's weight can be
-   * split with the canary in whole numbers. Null if no other backend gets traffic, in which case the weights of stable
-   * and the canary add up to 100 or 1000.
+   * The factor by which the rule's weights are multiplied during the rollout, so that the canary's share is a whole
+   * number. Null if no scaling is needed. The weights of stable and the canary then add up to 100 or 1000.
    */
   readonly factor: number | null;
   /** The original weights of stable's backends, in order. `pair` is null if the saved state does not have it. */
@@ -95,7 +95,7 @@ interface BackendCountLimit {
   readonly maxBackends: number | null;
 }
 
-/** The limits of a route kind whose weights are integers that count in proportion to each other. */
+/** The limits of a route kind whose weights are relative integers, with no required total. */
 export interface RelativeLimits extends BackendCountLimit {
   readonly relative: {
     /** The largest weight that the API accepts. */
@@ -107,7 +107,7 @@ export interface RelativeLimits extends BackendCountLimit {
     readonly parts: 100 | 1000;
     /**
      * If set, a rule falls back to whole percentages (100 parts) when finer steps would need weights above `largest`.
-     * If unset, such a rule is rejected.
+     * If unset, the rule is rejected in that case.
      */
     readonly coarser?: 100;
   };
@@ -155,9 +155,8 @@ export interface RouteAdapter {
    */
   readonly handlesObject?: (object: KubeObject) => boolean;
   /**
-   * Returns whether the route object sends traffic to stable in some way other than its weighted rules. Unset if the
-   * kind cannot do that. Null means unknown: a route that cannot be parsed is then assumed to route to every Service
-   * that it names.
+   * Returns whether the route sends traffic to stable outside its weighted rules. Unset if the kind cannot do that.
+   * Null means unknown, and a route that cannot be parsed is then assumed to route to every Service that it names.
    */
   readonly routesOutsideRules?: (object: KubeObject, serviceNames: ServiceNames) => boolean | null;
   /**
@@ -174,13 +173,13 @@ export interface RouteAdapter {
   /** Builds the operations that remove a backend from a rule. */
   readonly remove: (rule: RouteRule, backend: Backend, object: KubeObject) => readonly PatchOperation[];
   /**
-   * Restores the original form of a rule that was not a plain list of backends, instead of only removing the canary
-   * backend. Returns null if there were other edits, so that the current form must stay.
+   * Restores the original form of a rule that was not a plain list of backends. Returns null if the rule was edited in
+   * other ways, in which case cleanup only removes the canary backend.
    */
   readonly restoreForm?: (rule: RouteRule, record: RuleRecord, object: KubeObject) => readonly PatchOperation[] | null;
   /**
-   * True if a backend without a weight gets no traffic when the rule has other backends. If a backend was added during
-   * the rollout, cleanup then keeps stable's explicit weight, because omitting it again would cut off stable's traffic.
+   * True if a backend without a weight gets no traffic when the rule has other backends. Cleanup then keeps stable's
+   * explicit weight if a backend was added during the rollout, because stable would otherwise lose its traffic.
    */
   readonly noneIfAbsent?: boolean;
   /**
@@ -203,8 +202,8 @@ export interface RouteAdapter {
    */
   readonly undefine?: (route: WeightedRoute, serviceNames: ServiceNames) => readonly PatchOperation[];
   /**
-   * Translates operations on the parsed rules into operations on the object, for weights that are stored as text in an
-   * annotation. With `shouldTestOldText`, the patch fails if that text has changed.
+   * Translates JSON Patch operations on the parsed rules into operations on the object, for weights that are stored as
+   * text in an annotation. With `shouldTestOldText`, the patch fails if that text has changed.
    */
   readonly encode?: (
     route: WeightedRoute,
@@ -218,7 +217,7 @@ export interface RouteAdapter {
   readonly check?: (route: WeightedRoute, serviceNames: ServiceNames, isRolloutStarted: boolean) => readonly Finding[];
   /**
    * Reads the controller's status for the route. Returns null if the route is accepted or has no status. Returns
-   * `reached` with a lower verification level if the status proves less about the weight than is usual for this router.
+   * `reached` with a lower verification level if the status gives less proof than usual that the weight is applied.
    */
   readonly readStatus?: (route: WeightedRoute) => Verification | null;
   /** Lists the paths of the fields that the rollout writes in a rule, for display in a plan. */

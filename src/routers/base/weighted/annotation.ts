@@ -66,8 +66,8 @@ export const buildOriginalWeightOperations = (
 };
 
 /**
- * Restores an annotation's exact original text, or removes the annotation if `before` is null. Returns null if applying
- * `changes` to the JSON at `root` does not give the original content, which means that there were other edits.
+ * Restores an annotation's exact original text, or removes the annotation if `before` is null. Returns null if the
+ * annotation is missing or has other edits, which means that applying `changes` does not give the original JSON.
  */
 export const buildRestoreAnnotationOperations = (
   object: KubeObject,

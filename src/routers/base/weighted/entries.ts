@@ -30,7 +30,7 @@ export interface BackendDescription {
   readonly key: string;
   /**
    * The fields that identify the backend, as JSON Pointers relative to its entry, such as `/name` and `/port`. A patch
-   * that relies on the entry's position tests those that are set.
+   * that addresses the backend by index first tests those of the fields that are set.
    */
   readonly identity: readonly string[];
 }

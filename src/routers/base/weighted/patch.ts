@@ -35,7 +35,7 @@ import {
   sumBackendWeights,
 } from './rules.ts';
 
-/** A patch's changes to one route rule, with the backends whose positions it relies on. */
+/** The JSON Patch operations for one route rule, and the backends whose list positions the patch must test. */
 export interface RuleChange {
   readonly testedBackends: readonly Backend[];
   readonly operations: readonly PatchOperation[];
@@ -49,9 +49,9 @@ export type SetWeight = (backend: Backend, weight: number) => readonly PatchOper
 export const setWeightUnconditionally: SetWeight = ({ weightAt }, weight) => [buildAddOperation(weightAt, weight)];
 
 /**
- * Sets a backend's weight, unless both its effective weight and any weight written in the route already have this
- * value. A correct effective weight is not enough: if it differs from the written one, it can change when the other
- * backends' weights do.
+ * Sets a backend's weight, unless its effective weight and any explicit weight in the route already have this value.
+ * Both are compared because an effective weight that differs from the explicit one can change with the other backends'
+ * weights.
  */
 export const setWeightIfChanged: SetWeight = (backend, weight) =>
   backend.weight === weight && (backend.written ?? weight) === weight ? [] : setWeightUnconditionally(backend, weight);
@@ -228,9 +228,9 @@ export const buildRemoveCanaryBackendOperations = (
     .flatMap((backend) => adapter.remove(rule, backend, object));
 
 /**
- * Builds a JSON Patch test that the backend list is as planned after the patch, for route kinds whose weights must add
- * up to a fixed total. Without the test, a concurrent edit to another backend could break the total, and the controller
- * would drop the whole host.
+ * Builds a JSON Patch test of the whole backend list after the patch, for route kinds whose weights must add up to a
+ * fixed total. A concurrent edit to another backend could otherwise break the total, and the controller would drop the
+ * whole host.
  */
 const buildBackendListTest = (
   { backends }: RouteRule,
@@ -255,9 +255,9 @@ const buildBackendListTest = (
 };
 
 /**
- * Plans a rule's rollback, which gives stable the combined weight of stable and the canary in the rule's current units.
- * If the stable backend was removed, the canary backend is pointed at stable, so that the rule never ends up empty or
- * with all weights at 0.
+ * Plans the rollback of one route rule, in which stable takes over the canary's weight. If the stable backend was
+ * removed, the canary backend is pointed at stable's Service. The rule thus never ends up empty or with all weights at
+ * 0.
  */
 export const planRuleRollback = (
   route: WeightedRoute,

@@ -28,8 +28,8 @@ import {
 const greatestCommonDivisor = (a: number, b: number): number => (b === 0 ? a : greatestCommonDivisor(b, a % b));
 
 /**
- * Computes the factor by which a rule's weights must be multiplied, so that each of stable's weights can be divided
- * into `parts` equal shares (such as 100) that the API accepts. Returns null if the rule needs no scaling.
+ * Computes the factor by which a rule's weights must be multiplied, so that each stable weight divides into `parts`
+ * equal shares (such as 100). Returns null if the rule needs no scaling.
  */
 const computeWeightScaleFactor = (rule: RouteRule, parts: number, steps: number): number | null => {
   const weights = listBackendsByRole(rule, 'stable').map(({ weight }) => Math.round(weight * steps));
@@ -85,8 +85,8 @@ export const computeBackendPairWeights = (
 };
 
 /**
- * Finds the original weight of each stable backend, first by pair key and then by position. The result is undefined for
- * a backend that was added later.
+ * Finds the original weight of each stable backend, first by its `pair` key (usually the port) and then by position.
+ * The result is undefined for a backend that was added later.
  */
 export const matchOriginalStableWeights = (
   record: RuleRecord,
@@ -149,7 +149,10 @@ const parseSavedRuleRecord = (value: unknown): RuleRecord | null => {
   return { index, text, signature, factor, stable, foreign, form: (saved.form ?? null) as Json };
 };
 
-/** Parses a route's saved rule records. The saved state comes from the cluster, so malformed records are dropped. */
+/**
+ * Parses the original weights that were saved for each of a route's rules. The saved state comes from the cluster, so
+ * malformed entries are dropped.
+ */
 export const parseSavedRuleRecords = (
   original: Json | undefined,
   { ref }: Pick<WeightedRoute, 'ref'>,
@@ -217,8 +220,8 @@ const computeCanaryShareOfPairs = (
 };
 
 /**
- * Describes an outside edit to the weight of a backend other than stable or the canary. The rollout has multiplied all
- * weights in the rule by one factor, so the edit distorts their proportions. Returns null if there is no such edit.
+ * Describes an outside edit to the weight of a backend other than stable or the canary, or returns null. The edit
+ * matters only if the rollout has multiplied the rule's weights, because it then distorts their proportions.
  */
 const describeOtherBackendWeightEdit = (rule: RouteRule, record: RuleRecord | null): string | null => {
   if (record === null || (record.factor ?? 1) === 1) return null;
@@ -261,8 +264,8 @@ const formatCanaryShare = (share: CanaryShare): string =>
   share === 'absent' ? 'no canary backend' : formatWeight(share);
 
 /**
- * Reads the canary's share of traffic across all routes, which is 0 if none has a canary backend. Fails with a message
- * that names a rule broken by an outside edit, or two rules that disagree.
+ * Reads the canary's share of traffic across all routes, which is 0 if none has a canary backend. Fails if an outside
+ * edit broke a rule, or if two rules have different shares.
  */
 export const readCurrentCanaryShare = (
   routes: readonly { readonly route: WeightedRoute }[],

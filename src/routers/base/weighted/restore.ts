@@ -31,9 +31,8 @@ const restoreBackendWeight = (
 };
 
 /**
- * Plans the removal of a rule's canary backends and restores its original weights. If the rollout multiplied the rule's
- * weights and another Service's weight was edited since, the weights stay multiplied, which keeps their proportions
- * correct.
+ * Plans the removal of a rule's canary backends, and restores its original weights. Weights that the rollout multiplied
+ * stay multiplied if another Service's weight was edited since, which keeps the proportions correct.
  */
 export const planRuleRestore = (
   route: WeightedRoute,

@@ -60,7 +60,7 @@ const listWrittenRouteFields = (route: WeightedRoute, adapter: RouteAdapter, tar
     return adapter.listWrittenFields(rule, target, (factor ?? 1) > 1);
   });
 
-/** Builds the `ServiceNames` for reading a route outside a rollout, when there is no canary Service. */
+/** Builds the Service names that are needed to parse a route outside a rollout, when there is no canary Service. */
 export const toServiceNames = ({ namespace, name, subsets }: StableService): ServiceNames => ({
   namespace,
   service: name,
@@ -99,7 +99,10 @@ export interface WeightedRouterDefinition {
   readonly writes: TrafficRouter['writes'];
   /** RBAC permissions that the router needs in addition to those for its route kinds. */
   readonly permissions?: readonly Permission[];
-  /** Lists the other objects that `checkRelated` needs. Keep the list short, because every poll reads them too. */
+  /**
+   * Lists the Kubernetes objects, other than the routes, that `checkRelated` needs. Keep the list short, because every
+   * poll reads them too.
+   */
   readonly listRelatedReads?: (target: Target) => readonly ReadRef[];
   /** Runs the checks that need more than the route itself, both before the first write and during the rollout. */
   readonly checkRelated?: (cache: ObjectCache, target: Target) => readonly Finding[];

@@ -42,8 +42,8 @@ const isUserAnnotation = ([key]: readonly [string, string]): boolean =>
   !key.startsWith(ANNOTATION_PREFIX) && key !== 'kubectl.kubernetes.io/last-applied-configuration';
 
 /**
- * Returns true if the canary Service's name appears anywhere in a route's spec or annotations. Such a route may still
- * send the canary traffic even if it cannot be parsed, because a controller may keep serving its last valid version.
+ * Returns true if the canary Service's name appears in a route's spec or user annotations. Even a route that cannot be
+ * parsed may then send traffic to the canary, because its controller may keep serving the last valid version.
  */
 export const mentionsCanaryService = ({ spec, metadata }: KubeObject, { canaryService }: ServiceNames): boolean =>
   canaryService !== null &&
