@@ -6,10 +6,7 @@ import { extractImagesFromJson } from './release/build-output.ts';
 import { stripSurroundingQuotes } from './text/quotes.ts';
 import { createInputTree, type ListTree, parseYaml, type Tree } from './text/tree.ts';
 
-/**
- * These inputs accept a list, both in the config file and in the workflow. In a workflow it is the result of
- * `toJSON(…)`, or lines that start with `- `.
- */
+/** The inputs that accept a list. A workflow writes the list with `toJSON(…)`, or as lines that start with `- `. */
 const LIST_INPUTS: readonly string[] = [
   'image',
   'apply',

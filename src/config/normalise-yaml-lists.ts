@@ -21,8 +21,8 @@ import {
 export const YAML_INPUTS: readonly string[] = ['metrics', 'steps', 'checks', 'load'] satisfies InputName[];
 
 /**
- * Converts other unambiguous forms of a YAML input to a list of maps: a single entry without `- `, a repeated input
- * name, or bare words and numbers.
+ * Converts the shorthand forms of a YAML input such as `metrics` to a list of maps. The forms are a single entry
+ * without `- `, a list nested under the input's own name, and bare words or numbers.
  */
 export const normaliseYamlListInput = (name: string, tree: Tree): Tree => {
   if (!YAML_INPUTS.includes(name)) return tree;
@@ -132,8 +132,8 @@ const buildStringEntry = (key: string, tree: ScalarTree, text: string): YamlMapE
 const CURL_OR_WGET_COMMAND = /^\s*(?:curl|wget)\s.*?(https?:\/\/[^\s"']+).*$/gm;
 
 /**
- * Returns true if the text of a check is a pasted curl or wget command. Such a command is never converted to a valid
- * check, because it may send or expect more than a check supports.
+ * Returns true if the text of a check is a pasted curl or wget command. The command is rejected instead of converted,
+ * because it may use options that checks do not support.
  */
 const hasCurlOrWgetCommand = ({ text }: ScalarTree): boolean => text.search(CURL_OR_WGET_COMMAND) >= 0;
 

@@ -30,8 +30,8 @@ import { listVendorQueryWarnings, withProviderRequestCount, withTargetGroupLooku
 import { readVendorConfig } from './vendors/vendor.ts';
 
 /**
- * The parsed inputs before any command's requirements are checked. A field is null if its input is unset, or is invalid
- * and was reported.
+ * The parsed inputs, before it is checked that the command has all the inputs it requires. A field is null if its input
+ * is unset or invalid.
  */
 export type ParsedInputs = Omit<
   Spec,

@@ -28,8 +28,8 @@ export type ConfigResult = (
 ) & { readonly settings: Settings; readonly warnings: readonly Finding[]; readonly allow: readonly string[] };
 
 /**
- * Parses the inputs and config file into a spec, or returns every error, sorted by file, line and column. For an urgent
- * command such as `abort`, errors in inputs that it does not use become warnings. Never throws.
+ * Parses the inputs and config file into a spec, or returns every error, sorted by file, line and column. For `status`,
+ * `pause`, `abort` and `sweep`, errors in inputs that the command does not use become warnings. Never throws.
  */
 export const parseConfigToSpec = (text: RawConfigText, catalog: AdapterCatalog): ConfigResult => {
   const selectedResult = parseSelectedConfig(text, catalog);
@@ -55,7 +55,10 @@ const parseSelectedConfig = (text: RawConfigText, catalog: AdapterCatalog): Conf
   return parseReleaseConfig(command, context);
 };
 
-/** An invalid `command` is reported and returns null. It does not fall back to the default, which would release. */
+/**
+ * Reads the `command` input. An invalid value is reported and returns null, because falling back to the default, `run`,
+ * would start a release.
+ */
 const readCommandInput = (reader: ConfigReader): InputChoice<'command'> | null => {
   if (reader.getInput('command') === null) return getInputDefinition('command').defaultValue;
   return readOptionalChoiceInput(reader, 'command');
@@ -110,8 +113,7 @@ const parseControlConfig = (
   { text, catalog, reader, findings: { issues, warnings } }: ParseContext,
 ): ConfigResult => {
   // `migrate` is parsed like `status`, because both only need a cluster and a namespace to read. An invalid `command`
-  // is also parsed like `status`, which requires the fewest inputs, so that format errors in the other inputs are still
-  // reported.
+  // is parsed like `status` too, so that format errors in the other inputs are still reported.
   const command = requestedCommand === null || requestedCommand === 'migrate' ? 'status' : requestedCommand;
 
   // `skip-analysis` has no effect on commands that do not release a version, but an invalid value is still reported.
@@ -187,9 +189,9 @@ const sortByPosition = (issues: readonly ConfigFinding[]): readonly ConfigFindin
   });
 
 /**
- * Defers configuration errors that do not apply if Flagger or Argo Rollouts runs the release, until the cluster shows
- * whether one does. Examples are an `until` weight that only the controller's own steps have, and a `deployment` input
- * that names an Argo Rollout.
+ * Postpones configuration errors until the cluster shows whether Flagger or Argo Rollouts runs the release, in which
+ * case they do not apply. For example, `deployment` may name an Argo Rollout, or `until` may name a weight from the
+ * controller's own steps.
  */
 export const deferControllerDependentErrors = (
   rejection: Extract<ConfigResult, { kind: 'invalid' }>,

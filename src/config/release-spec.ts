@@ -107,8 +107,8 @@ const readTargetDeployment = (
 };
 
 /**
- * `rollback` does not take `image` or `manifest`. Either is an error as an input of this job, but only a warning in the
- * shared config file.
+ * Rejects the `image` and `manifest` inputs for `rollback`, which restores the previous version. In the config file
+ * they only cause a warning, because other commands share that file.
  */
 const rejectVersionInputsForRollback = (reader: ConfigReader): void => {
   for (const [name, noun] of [

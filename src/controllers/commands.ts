@@ -70,7 +70,10 @@ export const toControllerRolloutEntry = (
   failed: false,
 });
 
-/** Explains why the command cannot be carried out, without writing anything. Returns null if it can. */
+/**
+ * Explains why a command such as `resume` cannot be sent to Flagger or Argo Rollouts, or returns null if it can.
+ * Nothing is written to the cluster.
+ */
 const explainCommandRejection = (
   input: ControllerCommandInput,
   release: TrackedRelease,
@@ -85,8 +88,8 @@ const explainCommandRejection = (
   const isResumingUnfollowedRelease = name === 'resume' && release.note.leftAt !== null;
   if (isResumingUnfollowedRelease && findMissingMetricInputs(input.source, release.note.metrics) !== null)
     return 'no job is following this release, so this job must take over, and its metrics need a provider such as `prometheus`';
-  // If no job is following the release, `resume` is accepted even though nothing is paused. It then only makes this job
-  // follow the release.
+  // If no job is monitoring the Flagger or Argo Rollouts release, `resume` is accepted even though nothing is paused.
+  // Its only effect is that this job starts monitoring the release.
   if (isResumingUnfollowedRelease && getControllerStatus(release).wait === null) return null;
   return requests.ok ? null : requests.problem;
 };
@@ -99,12 +102,11 @@ const buildCommandSentOutcome = (release: TrackedRelease, name: CommandName, fai
 });
 
 /**
- * Decides what this job does after it has sent a command to Flagger or Argo Rollouts. If no other job follows the
- * release, this job takes over following and reporting it, except after `pause`.
+ * Decides what this job does after it has sent a command to Flagger or Argo Rollouts.
  *
- * If another job follows it, this job keeps polling only after `abort` or `promote`, in case the other job dies. An
- * abort must be resent until it takes effect, and the spec change made by `promote` must be undone when the release
- * ends.
+ * If no other job is monitoring the release, this job takes over monitoring and reporting, except after `pause`.
+ * Otherwise it keeps polling only after `abort` or `promote`, in case the other job dies. An abort must be resent until
+ * it takes effect, and the spec change made by `promote` must be undone when the release ends.
  */
 const followReleaseAfterCommand = async (
   input: ControllerCommandInput,
@@ -188,8 +190,8 @@ export const sendCommandToController = async (
   const snapshot = pollResponse.value;
   const release = findActiveControllerRelease(input, snapshot);
   if (release === null && name === 'resume') {
-    // A `resume` job, which continues a release from its `until` point, must report the outcome even if Flagger or Argo
-    // Rollouts has already finished the release.
+    // A `resume` job must report the release's outcome, even if Flagger or Argo Rollouts finished it after the earlier
+    // job ended at `until`.
     const finishedRelease = findOwnFinishedRelease(input, snapshot);
     if (finishedRelease !== null)
       return followControllerRelease(input, finishedRelease, { until: null, onCancel: 'keep', endsAt: 0 });

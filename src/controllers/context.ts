@@ -24,11 +24,14 @@ export interface FollowContext
   readonly controllers: readonly ExternalController[];
   /** The workflow run that this job belongs to. */
   readonly run: RunInfo;
-  /** Called when the job takes on a release. From then on, the post step has work to finish. */
+  /**
+   * Called when this job starts or takes over a Flagger or Argo Rollouts release. From then on, the action's post step
+   * has cleanup to do.
+   */
   readonly onReleaseStarted: (namespace: string, note: ReleaseNote) => void;
   /**
-   * Reports on a release that another job started, in the same places as that job would, such as its pull request.
-   * Returns false if any report failed.
+   * Posts the report for a release that another job started, wherever that job would have posted it, such as on its
+   * pull request. Returns false if any report failed.
    */
   readonly reportOtherRelease: (rollout: Rollout) => Promise<boolean>;
 }
@@ -39,7 +42,7 @@ export interface ControllerPoll extends ControllerSnapshot {
   readonly at: Ms;
 }
 
-/** This job's current view of a release that an external controller runs. */
+/** This job's current view of a release that Flagger or Argo Rollouts runs. */
 export interface TrackedRelease {
   readonly snapshot: ControllerPoll;
   readonly note: ReleaseNote;

@@ -21,8 +21,8 @@ import {
 } from './write.ts';
 
 /**
- * The number of sweeps that try to report a finished release. A failure that repeats this often, such as a missing
- * permission, is permanent.
+ * The maximum number of `sweep` runs that try to report a finished release. A failure that repeats this often, such as
+ * a missing permission, is treated as permanent.
  */
 const MAX_REPORT_ATTEMPTS = 5;
 
@@ -71,8 +71,8 @@ const sweepControllerRelease = async (
     failure === null && release.rollout.phase === 'rolling-back'
       ? release.rollout
       : toUnfinishedRollout(release, failure ?? continuesReason, now);
-  // `sweep` only posts reports for a release that no job is following, because a following job has more complete
-  // information to report.
+  // `sweep` only posts reports for a release that no job is monitoring, because a monitoring job has more complete
+  // information.
   if (note.leftAt !== null && belongsToThisRepository(input, note)) {
     await notifyBeforeLeavingRelease(input, { ...release, rollout });
     const statusKey = getReleaseStatusKey(rollout);
@@ -134,7 +134,7 @@ export const withControllerReleases = async (
   const { spec, cluster } = input;
   const { outcome } = nativeResult;
   // Flagger and Argo Rollouts releases are still listed if RBAC denied reading this action's own rollout state. A
-  // ServiceAccount that only follows those controllers does not have that permission.
+  // ServiceAccount that is only used with those controllers does not have that permission.
   if (outcome.kind !== 'accepted' && (outcome.kind !== 'rejected' || outcome.reason.code !== 'forbidden'))
     return nativeResult;
   const namespace = spec.namespace ?? cluster.defaultNamespace;

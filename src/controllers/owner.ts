@@ -24,9 +24,9 @@ import type { ControllerReleaseInput } from './prepare.ts';
 const UNMANAGED_WORKLOAD_RULES: readonly RuleId[] = ['controller-not-ready', 'argo-workload-ref-pods'];
 
 /**
- * Returns true if a Flagger Canary or Argo Rollout refers to the Deployment but does not manage it, as happens during a
- * migration or after the controller was uninstalled. The signs are that the Deployment's own pods serve the traffic, or
- * that the Deployment does not exist yet and `manifest` will create it.
+ * Returns true if a Flagger Canary or Argo Rollout refers to the Deployment but does not manage it. This happens during
+ * a migration, or after the controller was uninstalled. The signs are that the Deployment's own pods serve traffic, or
+ * that `manifest` has yet to create the Deployment.
  */
 const isDeploymentUnmanaged = async (input: ControllerReleaseInput, snapshot: ControllerPoll): Promise<boolean> => {
   const { deployment, manifest } = input.spec;
@@ -60,8 +60,8 @@ export const findManagingController = async (
 ): Promise<{ readonly owner: ControllerPoll | null; readonly unread: ControllerListing['unread'] }> => {
   const { engine, workload, deployment, followed } = input.spec;
   if (engine === 'none' || workload !== undefined) return { owner: null, unread: [] };
-  // If the inputs are not meant for Flagger or Argo Rollouts, cancelling the workflow run also aborts the search for
-  // their objects, because a cancelled rollout must end immediately.
+  // Cancelling the workflow run aborts the search for Flagger and Argo Rollouts objects, so that the job ends
+  // immediately. The search continues if the inputs are meant for one of those controllers.
   const signal =
     followed === undefined ? () => AbortSignal.any([input.cancelled, createApiCallTimeout()]) : createApiCallTimeout;
   const { snapshots, unread } = await listControllerObjects(input, namespace, signal);
@@ -71,9 +71,7 @@ export const findManagingController = async (
   return { owner: snapshot, unread };
 };
 
-/**
- * The reason codes with which the action's own pre-flight checks reject a workload that an external controller manages.
- */
+/** The reason codes that pre-flight typically gives when it checks a workload that Flagger or Argo Rollouts manages. */
 const CONTROLLER_SYMPTOM_CODES: readonly ReasonCode[] = [
   'deployment-not-found',
   'stable-not-healthy',
@@ -81,9 +79,8 @@ const CONTROLLER_SYMPTOM_CODES: readonly ReasonCode[] = [
 ];
 
 /**
- * Adds warnings to a rejected release that name the RBAC permissions needed to check whether Flagger or Argo Rollouts
- * manages the workload. Returns null if that check succeeded, or if an undetected controller could not be the cause of
- * the rejection.
+ * Adds warnings to a rejected release about the RBAC permissions needed to detect Flagger or Argo Rollouts. Returns
+ * null if their objects could be listed, or if an undetected controller could not explain the rejection.
  */
 export const withControllerPermissionHints = async (
   { cluster }: ControllerReleaseInput,

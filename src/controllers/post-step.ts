@@ -6,7 +6,7 @@ import { followControllerRelease } from './reconcile.ts';
 import { readReleaseNote } from './release-note.ts';
 import { restoreTrackedRelease } from './track.ts';
 
-/** The result of the action's post step, for a built-in rollout as well as an external controller's release. */
+/** The result of the action's post step, whether this action, Flagger or Argo Rollouts runs the release. */
 export type PostStepResult =
   | { readonly kind: 'finished'; readonly result: JobResult }
   /** The post step has no work left, or another workflow run is doing that work. */

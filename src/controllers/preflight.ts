@@ -26,7 +26,7 @@ import { buildPodTemplatePatch, type ReleaseVersion, resolveReleaseVersion } fro
 import { buildControllerPlan, createDefaultReleaseNote, readCurrentRevision } from './track.ts';
 import { listActiveCommands } from './write.ts';
 
-/** A release through an external controller that has passed its pre-flight checks. */
+/** A Flagger or Argo Rollouts release that has passed its pre-flight checks. */
 export interface ControllerPreflight {
   readonly kind: 'ready';
   readonly snapshot: ControllerPoll;
@@ -78,7 +78,8 @@ const checkControllerCompatibility = (
 };
 
 /**
- * Dry-runs the pod template write, which shows whether it is accepted and how the API server completes the template.
+ * Dry-runs the pod template patch, to learn whether the API server accepts it and which defaults it adds. If a GitOps
+ * tool manages the template, no request is sent and the images are compared instead.
  */
 const dryRunTemplateWrite = async (
   input: ControllerReleaseInput,

@@ -20,8 +20,8 @@ export interface ControllerReleaseInput extends FollowContext {
 }
 
 /**
- * Lists the RBAC permissions to follow a release. `starts` adds those to write the pod template, and `steers` those to
- * send commands such as abort.
+ * Lists the RBAC permissions needed to monitor a Flagger or Argo Rollouts release. `starts` adds the permissions to
+ * write the pod template, and `steers` those to send commands such as `abort`.
  */
 export const listControllerPermissions = (
   snapshot: ControllerPoll,

@@ -46,12 +46,15 @@ import {
   sendPendingAbort,
 } from './write.ts';
 
-/** Determines when a job stops following a release, and how it reacts to a cancellation. */
+/** Determines when a job stops monitoring a Flagger or Argo Rollouts release, and how it reacts to a cancellation. */
 export interface FollowLimits {
   readonly until: Until | null;
   readonly endsAt: Ms;
   readonly onCancel: 'rollback' | 'keep';
-  /** True if another job reports the release and maintains its release annotation. */
+  /**
+   * True if this job only watches the release, while another job reports it and updates its annotation on the Canary or
+   * Rollout.
+   */
   readonly isGuest?: true;
 }
 
@@ -59,8 +62,8 @@ export const CONTROLLER_POLL_MS: Ms = 2_000;
 /** The job tolerates an unreachable API server for this long, because replacing a control plane takes minutes. */
 const MAX_API_OUTAGE_MS: Ms = 10 * 60_000;
 /**
- * How long a release must stay stuck before it is reported as halted. A controller may abort the release by itself
- * shortly after it reports an exceeded progress deadline, and this delay leaves time for that.
+ * How long a release must stay stuck before it is reported as halted. The delay gives Flagger or Argo Rollouts time to
+ * abort the release by itself after an exceeded progress deadline.
  */
 const STUCK_GRACE_MS: Ms = 15_000;
 /** If only details change, progress reports such as the pull request comment are updated at most this often. */
@@ -124,7 +127,10 @@ const handleCommandsAndMetrics = async (
   return abortReason === null ? release : abortControllerRelease(input, release, abortReason);
 };
 
-/** Returns the reason why this job deliberately ends while the release continues, or null if it keeps following. */
+/**
+ * Returns the reason why this job should end while Flagger or Argo Rollouts continues the release: cancellation,
+ * `timeout` or `until`. Returns null if the job keeps monitoring.
+ */
 const findReasonToStopFollowing = (
   input: FollowContext,
   release: TrackedRelease,
@@ -168,7 +174,10 @@ export const findHaltReason = (release: TrackedRelease, unchangedMs: Ms): Reason
   );
 };
 
-/** Warns if a step takes far longer than planned, because a crashed controller leaves its status unchanged. */
+/**
+ * Returns a warning if a Flagger or Argo Rollouts step takes far longer than planned. A crashed controller shows no
+ * error, and only leaves its status unchanged.
+ */
 const describeOverdueStep = (release: TrackedRelease, unchangedMs: Ms): string | null => {
   const { snapshot, rollout } = release;
   const { phase, step, wait, doing } = getControllerStatus(release);
@@ -224,7 +233,10 @@ const stopFollowingRelease = async (
   return withReleaseWarnings({ ...release, rollout }, ...warnings).rollout;
 };
 
-/** Adds warnings to a promoted release if a metric was never analysed, or if an abort came too late. */
+/**
+ * Adds warnings to a promoted release if a metric was never analysed, or if an abort came too late. If a failed metric
+ * caused that abort, the release is marked as halted instead.
+ */
 export const withPromotionCaveats = (release: TrackedRelease): TrackedRelease => {
   if (release.rollout.phase !== 'promoted') return release;
   const { stop } = release.note;
@@ -241,7 +253,10 @@ const formatHeartbeat = (rollout: Rollout, now: Ms): string => {
   return metrics === '' ? describeControllerStatus(rollout) : `${describeControllerStatus(rollout)}. ${metrics}`;
 };
 
-/** Logs changes and one heartbeat a minute, and reports each transition. */
+/**
+ * Creates a function that logs a release's changes, plus a heartbeat once a minute. It also updates progress reports,
+ * such as the pull request comment, when the status changes.
+ */
 const createProgressReporter = ({ log, progress, watch, clock }: FollowContext): ((rollout: Rollout) => void) => {
   let previousRollout: Rollout | null = null;
   let lastEntry: JournalEntry | null = null;
@@ -290,8 +305,8 @@ const startPodDiagnostics = (
 };
 
 /**
- * Polls faster when a metric is about to be due, so that metrics are sampled as often as in a rollout that the action
- * runs itself.
+ * Returns the delay until the next poll of Flagger or Argo Rollouts. It is halved before the first step and when a
+ * metric is nearly due, so that metrics are sampled as often as in the action's own rollouts.
  */
 const getNextPollDelayMs = ({ rollout }: TrackedRelease, now: Ms): Ms => {
   const isSampleDueSoon = buildDueSampleRequest(rollout, now + CONTROLLER_POLL_MS / 2) !== null;
@@ -300,8 +315,8 @@ const getNextPollDelayMs = ({ rollout }: TrackedRelease, now: Ms): Ms => {
 };
 
 /**
- * Follows an external controller's release: polls its status, analyses metrics, forwards commands and reports progress.
- * The controller holds the state, and does not depend on this loop.
+ * Monitors a Flagger or Argo Rollouts release: polls its status, analyses metrics, forwards commands and reports
+ * progress. The release continues even if this loop stops, because the controller holds its state.
  */
 export const followControllerRelease = async (
   input: FollowContext,

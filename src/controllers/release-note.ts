@@ -58,7 +58,10 @@ export const readReleaseNote = (object: KubeObject): ReleaseNote | null => {
   }
 };
 
-/** The release annotation's size is limited, because all annotations of an object share 256 KiB. */
+/**
+ * The size above which step metrics are dropped from the annotation that records a release, because all annotations of
+ * an object share 256 KiB.
+ */
 const MAX_NOTE_LENGTH = 64 * 1024;
 
 const serializeReleaseNote = (note: ReleaseNote): string => {
@@ -88,12 +91,16 @@ const buildAnnotationPatch = (
   ]);
 };
 
-/** Builds the patch that writes the release annotation, or removes it if `note` is null. */
+/**
+ * Builds the patch that records a release in an annotation on the Flagger Canary or Argo Rollout. The patch removes the
+ * annotation if `note` is null.
+ */
 export const buildReleaseNotePatch = (ref: ObjectRef, object: KubeObject, note: ReleaseNote | null): WriteRequest =>
   buildAnnotationPatch(ref, object, RELEASE_NOTE_ANNOTATION, note === null ? null : serializeReleaseNote(note));
 
 /**
- * Records the workflow run whose release was promoted. Returns no request if the CI system does not number its runs.
+ * Builds the patch that records, in an annotation, the workflow run whose release was promoted. Returns no request if
+ * the CI system does not number its runs.
  */
 export const buildLastReleasePatches = (ref: ObjectRef, object: KubeObject, run: RunInfo): readonly WriteRequest[] =>
   run.order === undefined

@@ -68,8 +68,8 @@ export const resolveReleaseVersion = (
 };
 
 /**
- * Writes the pod template and the revision annotation in one patch, which fails if the template has changed since it
- * was read.
+ * Builds one patch that writes the pod template and its revision annotation. The patch fails if the template has
+ * changed since it was read.
  */
 export const buildPodTemplatePatch = (
   snapshot: ControllerPoll,

@@ -21,9 +21,9 @@ const listUnsupportedInputIssues = (
   }));
 
 /**
- * Runs the pre-flight checks. If they find nothing to release but the controller may not have noticed a change yet,
- * they are repeated after one of its intervals. Configuration that was just applied only starts a release at the next
- * interval, and that release may fail.
+ * Runs the pre-flight checks for a Flagger or Argo Rollouts release. If there is nothing to release, but the controller
+ * may not have noticed a change yet, the checks are repeated after one of its intervals. A change that was just applied
+ * only starts a release then, and that release may fail.
  */
 const runPreflightWhenSettled: typeof runControllerPreflight = async (input, initialSnapshot) => {
   const preflightResult = await runControllerPreflight(input, initialSnapshot);

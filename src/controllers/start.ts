@@ -105,7 +105,9 @@ const waitUntilReleaseCanStart = async (
   );
 };
 
-/** Returns the revision to follow, and whether this job has to write it to the pod template. */
+/**
+ * Returns the pod template revision that this job will monitor, and whether the job has to write that revision itself.
+ */
 const chooseRevisionToFollow = (
   input: ControllerReleaseInput,
   preflight: ControllerPreflight,
@@ -143,8 +145,8 @@ const chooseRevisionToFollow = (
 };
 
 /**
- * Reports the outcome of the previous release, whose annotation on the Canary or Rollout is being overwritten by the
- * new one. Without this, the previous release's pull request would never get a result.
+ * Reports the outcome of the previous release, whose annotation on the Canary or Rollout the new release overwrites.
+ * Otherwise the previous release's pull request would never get a result.
  */
 const reportPreviousRelease = async (
   input: ControllerReleaseInput,
@@ -254,8 +256,8 @@ export const startOrJoinRelease = async (
     input,
     `${formatObjectRef(snapshot.controller.getTemplateOwner(snapshot))} ${shouldWrite ? 'now has' : 'has'} the new version. Following ${formatObjectRef(snapshot.ref)}`,
   );
-  // If a GitOps tool writes the pod template, the release is only recorded in an annotation on the Canary or Rollout in
-  // two cases: `/canary` comments on a pull request must be able to find it, or an earlier release's annotation must be
+  // If a GitOps tool writes the pod template, the Canary or Rollout is only annotated when necessary. That is when
+  // `/canary` comments on a pull request must find the release, or when an earlier release's annotation must be
   // replaced.
   const shouldAnnotate = preflight.version.owner === null || note.run.pullRequest !== null || existingNote !== null;
   const annotationWarnings = shouldAnnotate ? await replaceReleaseNote(input, snapshot, note, previousNote) : [];

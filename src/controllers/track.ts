@@ -49,7 +49,10 @@ const NO_ANALYSIS_SETTINGS: Pick<ReleaseNote, 'metrics' | 'judgement' | 'timings
 
 const UNKNOWN_RUN: RunInfo = { id: '', url: null, commit: null, repository: null, actor: null, pullRequest: null };
 
-/** Creates a `ReleaseNote` for the controller's current release, with no workflow run and no metrics. */
+/**
+ * Creates the record of a Flagger or Argo Rollouts release from the cluster's current state, with no workflow run and
+ * no metrics.
+ */
 export const createDefaultReleaseNote = (snapshot: ControllerPoll, deployment: string): ReleaseNote => ({
   ...NO_ANALYSIS_SETTINGS,
   id: snapshot.ref.name,
@@ -66,7 +69,10 @@ export const createDefaultReleaseNote = (snapshot: ControllerPoll, deployment: s
   tries: 0,
 });
 
-/** The steps are re-read from the controller's object each time, because users may edit them during a release. */
+/**
+ * Builds the rollout plan of a Flagger or Argo Rollouts release. The steps are re-read from the Canary or Rollout each
+ * time, because users may edit them during a release.
+ */
 export const buildControllerPlan = (snapshot: ControllerPoll, note: ReleaseNote): Plan => {
   const { run, fromImages, metrics, judgement, timings, conduct, deployment } = note;
   const { controller, ref } = snapshot;
@@ -109,9 +115,9 @@ export const buildControllerCommandRequests = (
 };
 
 /**
- * Reads the status of a release from the Flagger Canary or Argo Rollout. The release is normally identified by an
- * annotation on its pod template, which `helm upgrade --force` and `kubectl replace` remove. Its images then identify
- * it instead, unless stable already had the same images.
+ * Reads the status of a release from the Flagger Canary or Argo Rollout. An annotation on the pod template normally
+ * identifies the release, but `helm upgrade --force` and `kubectl replace` remove it. The release is then identified by
+ * its images, unless stable already had the same ones.
  */
 const readReleaseStatus = (snapshot: ControllerPoll, { revision, fromImages }: ReleaseNote): ExternalReleaseStatus => {
   const reportedStatus = snapshot.controller.read(snapshot, revision);
@@ -131,9 +137,8 @@ const readReleaseStatus = (snapshot: ControllerPoll, { revision, fromImages }: R
 };
 
 /**
- * After the last step, replaces the planned steps with those that actually ran, if they differ. Flagger's default
- * iterations are not in the Canary's spec, and its status only shows them while they run, so they would otherwise
- * vanish from the report.
+ * After the last step, replaces the planned steps with those that actually ran, if they differ. Otherwise Flagger's
+ * default iterations would vanish from the report, because the Canary only shows them while they run.
  */
 const withExecutedSteps = (plan: Plan, { steps }: Rollout, status: ExternalReleaseStatus): Plan => {
   const areStepsOver = isControllerReleaseOver(status) || status.phase === 'promoting' || status.phase === 'stuck';
@@ -143,8 +148,8 @@ const withExecutedSteps = (plan: Plan, { steps }: Rollout, status: ExternalRelea
 };
 
 /**
- * Updates the tracked release with the latest poll, and with commands that other jobs recorded in the release
- * annotation.
+ * Updates this job's view of a Flagger or Argo Rollouts release with the latest poll. Also merges in the commands that
+ * other jobs recorded in the annotation on the Canary or Rollout.
  */
 export const updateTrackedRelease = (
   { clock }: FollowContext,
@@ -187,8 +192,8 @@ export const updateTrackedRelease = (
 };
 
 /**
- * Restores a release from its release annotation, as the last job left it. The controller's current status is not
- * applied yet.
+ * Restores a release from its annotation on the Flagger Canary or Argo Rollout, as the last job left it. The
+ * controller's current status is not applied yet.
  */
 export const restoreTrackedRelease = (
   { clock }: FollowContext,

@@ -53,7 +53,10 @@ export const updateControllerObject = async (
   }
 };
 
-/** Saves the release annotation, but never overwrites that of a later release. */
+/**
+ * Saves a release in an annotation on the Flagger Canary or Argo Rollout. The annotation of a later release is never
+ * overwritten.
+ */
 export const saveReleaseNote = (
   input: FollowContext,
   { snapshot, note }: Pick<TrackedRelease, 'snapshot' | 'note'>,
@@ -69,7 +72,10 @@ export const saveReleaseNote = (
     return savedNote !== null && savedNote.startedAt > note.startedAt ? [] : [buildReleaseNotePatch(ref, object, note)];
   });
 
-/** Lists the action's commands whose changes are still set in the spec of the controller's object. */
+/**
+ * Lists the commands, such as `pause` or `promote`, whose changes may still be set in the spec of the Flagger Canary or
+ * Argo Rollout. These are the last accepted command and any accepted `promote`.
+ */
 export const listActiveCommands = ({ asked }: ReleaseNote): readonly CommandName[] => {
   const acceptedCommands = asked.filter(({ refused }) => refused === null).map(({ name }) => name);
   return acceptedCommands.filter((name, index) => name === 'promote' || index === acceptedCommands.length - 1);
@@ -79,8 +85,8 @@ export const buildUndoCommandRequests = (snapshot: ControllerPoll, note: Release
   listActiveCommands(note).flatMap((name) => snapshot.controller.undo(snapshot, name));
 
 /**
- * Removes the action's changes from the controller's object after a release, leaving only the record of a promotion.
- * `keepsNote` keeps the release annotation if the result still has to be reported.
+ * Removes this action's changes from the Flagger Canary or Argo Rollout after a release, except for the record of which
+ * run was promoted. With `keepsNote`, the release's annotation stays too, so that its result can still be reported.
  */
 export const cleanUpControllerObject = async (
   input: FollowContext,
@@ -132,7 +138,10 @@ export const abortControllerRelease = async (
   return updatedRelease;
 };
 
-/** Carries out a command, and records its result as the last entry of `asked` in the release annotation. */
+/**
+ * Sends a command such as `pause` to Flagger or Argo Rollouts, and records its result as the last entry of the
+ * release's `asked` list.
+ */
 export const executeControllerCommand = async (
   input: FollowContext,
   release: TrackedRelease,
@@ -199,8 +208,8 @@ export const saveNotifierState = async (
 };
 
 /**
- * Sends a notification with the release's current state before this job stops following it, and records that, so that
- * the next job does not send it again.
+ * Sends a notification with the release's current state before this job stops monitoring it. The notification is
+ * recorded, so that the next job does not send it again.
  */
 export const notifyBeforeLeavingRelease = async (input: FollowContext, release: TrackedRelease): Promise<void> => {
   await input.notifier?.reportAndFlush(release.rollout);

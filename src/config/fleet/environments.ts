@@ -23,8 +23,8 @@ export interface EnvironmentOverrides {
 export interface EnvironmentSelection {
   readonly all: readonly EnvironmentOverrides[];
   /**
-   * The overrides of the selected environment, or an empty list if none is selected. Null if the selected environment
-   * does not exist, which is reported.
+   * The overrides of the selected environment, or an empty list if none is selected. Null if the config file does not
+   * define the requested environment, in which case `issues` holds an error.
    */
   readonly selectedEntries: readonly YamlMapEntry[] | null;
   readonly issues: readonly ConfigFinding[];
@@ -83,7 +83,7 @@ export const readEnvironmentOverrides = (file: MapTree, name: string): Environme
   if (name === '') return { all: environments, selectedEntries: [], issues };
   const selected = environments.find((environment) => isSameEnvironmentName(environment.name, name));
   if (selected !== undefined) return { all: environments, selectedEntries: selected.entries, issues };
-  // An `environments` key without entries has already been reported.
+  // If `environments` has no entries, the check above has already reported it.
   if (environments.length === 0) return { all: environments, selectedEntries: null, issues };
   const knownNames = environments.map((environment) => environment.name);
   const message = `\`${file.place.file}\` has no environment ${quoteUserValue(name)}${suggestClosestName(name, knownNames)}`;
@@ -95,8 +95,8 @@ export const readEnvironmentOverrides = (file: MapTree, name: string): Environme
 };
 
 /**
- * Returns true if a key is overridden by the same key, or by the alternative way to define steps (`steps` versus
- * `weights`).
+ * Returns true if `overridingKeys` contains the key, or a key that replaces it. `weights` replaces `steps`, and `steps`
+ * replaces `weights`, `interval`, `strategy` and `keep-stable`.
  */
 export const isKeyOverridden = (key: string, overridingKeys: readonly string[]): boolean =>
   overridingKeys.includes(key) ||
@@ -104,8 +104,8 @@ export const isKeyOverridden = (key: string, overridingKeys: readonly string[]):
   (['weights', 'interval', 'strategy', 'keep-stable'].includes(key) && overridingKeys.includes('steps'));
 
 /**
- * Applies an environment's or service's overrides to the base entries. Only an explicit `null` unsets a key, because an
- * empty `metrics:` is a mistake that must not disable analysis.
+ * Applies an environment's or service's overrides to the base entries. Only an explicit `null` unsets a key. An empty
+ * value such as `metrics:` is probably a mistake, and must not disable analysis.
  */
 export const applyOverrides = (
   base: readonly YamlMapEntry[],

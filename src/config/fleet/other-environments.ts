@@ -34,8 +34,8 @@ interface ConfigVariant {
 }
 
 /**
- * Lists every combination of service and environment. This job's environment comes first, so that a service's error
- * names an environment only if it is specific to that environment.
+ * Lists every combination of service and environment in the config file. This job's environment comes first, so that an
+ * error that occurs in every environment is reported without an environment name.
  */
 const listConfigVariants = (
   { environments = [], services = [], service: currentService }: ConfigFileResult,
@@ -71,8 +71,9 @@ const listConfigVariants = (
 };
 
 /**
- * Validates the config file for another service or environment. The job that releases it may set other inputs or
- * generate its manifest, so an error counts only if it occurs both with and without this job's inputs.
+ * Validates the config file for another service or environment. An error counts only if it occurs both with and without
+ * this job's inputs, because the other job may set different inputs. Errors in `manifest` are ignored, because that job
+ * may generate the file.
  */
 const checkConfigVariant = (
   { selectedBy, overrides }: ConfigVariant,

@@ -136,9 +136,8 @@ export const readServicesSection = (file: MapTree, declaredEnvironments: readonl
 };
 
 /**
- * Returns an error if `deployment` selects no entry of `services`. An unlisted Deployment is reported as an error in
- * the config file, because an error in the `deployment` input would block `abort` for a service that was just removed
- * from the file.
+ * Returns an error if the `deployment` input matches no entry of the config file's `services`. The error is attributed
+ * to the file, not to the input, so that `abort` still works for a service that was just removed from the file.
  */
 export const checkServiceSelection = (
   { all, place }: ServicesSection,

@@ -48,7 +48,10 @@ export const readFleetSettings = (reader: ConfigReader, cluster: string | null):
   };
 };
 
-/** Returns true if the release is to be recorded in GitHub. A `plan` is never recorded. */
+/**
+ * Returns true if `deployment-record` is enabled and `environment` is set, so that the release gets a deployment record
+ * in GitHub. Returns false for `plan`.
+ */
 const readDeploymentRecordInput = (reader: ConfigReader): boolean => {
   if (!readBooleanInput(reader, 'deployment-record')) return false;
   const hasEnvironment = requireRelatedInput(
@@ -59,7 +62,7 @@ const readDeploymentRecordInput = (reader: ConfigReader): boolean => {
   return hasEnvironment && readTextInput(reader, 'command') !== 'plan';
 };
 
-/** Reports an input that another input needs, if it is unset. Returns true if it is set. */
+/** Reports an error if the input `name`, which another input depends on, is unset. Returns true if it is set. */
 const requireRelatedInput = (reader: ConfigReader, name: InputName, reason: string): boolean => {
   if (reader.getInput(name) === null)
     reader.report(
@@ -105,8 +108,9 @@ const splitIntoNames = (line: string): readonly string[] =>
   line.split(/[\s,"'[\]]+/).filter((word) => !/^-?$/.test(word));
 
 /**
- * Splits the `clusters` input into waves, normally one for each line. A flat JSON list, such as `toJSON(…)` of a
- * matrix, is a single wave even though it spans lines. A list of lists has one wave for each inner list.
+ * Splits the `clusters` input into waves (groups of clusters that are released together), normally one for each line. A
+ * flat JSON list is a single wave, even if it spans lines as `toJSON(…)` output does. A list of lists has one wave for
+ * each inner list.
  */
 const parseClusterWaves = (tree: ScalarTree): readonly (readonly string[])[] => {
   const list = tree.text.trim().startsWith('[') ? parseYaml('clusters', tree.text, '').tree : null;

@@ -40,7 +40,10 @@ const ADVICE_BY_ALIAS: readonly (readonly [names: RegExp, advice: string])[] = [
   [/^token$/, 'Use `github-token` for GitHub, or `kubeconfig` for the cluster'],
 ];
 
-/** Users also invent input names. A keyword in such a name shows which real input to recommend. */
+/**
+ * Advice for unknown input names that contain a keyword, such as `percent`. The keyword shows which real input to
+ * recommend.
+ */
 const ADVICE_BY_KEYWORD: typeof ADVICE_BY_ALIAS = [
   [
     /insecure|skiptls|tlsverify|verifyssl/,
@@ -124,8 +127,8 @@ const KEY_ADVICE_BY_ENTRY_KIND = {
 export type ListEntryKind = keyof typeof KEY_ADVICE_BY_ENTRY_KIND;
 
 /**
- * Returns advice for another tool's key in a metric, step, check or `load` entry. Each kind of entry has its own table,
- * so that the suggested key is valid there.
+ * Returns advice for an unknown key that was copied from another tool into a metric, step, check or `load` entry. Each
+ * kind of entry has its own table, so that the suggested key is valid there.
  */
 export const findKeyAliasAdvice = (key: string, entryKind: ListEntryKind): string | null =>
   Object.hasOwn(KEY_ADVICE_BY_ENTRY_KIND[entryKind], key) ? `. ${KEY_ADVICE_BY_ENTRY_KIND[entryKind][key]}` : null;

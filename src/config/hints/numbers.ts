@@ -55,8 +55,8 @@ export const parseThresholdQuantity = (text: string): ThresholdQuantity | null =
 };
 
 /**
- * Marks a latency preset's `bound` as being in seconds if the user wrote it with a time unit, such as `500ms`. The
- * value cannot be converted to the histogram's own unit yet, because the preset's histogram is not known at this point.
+ * Returns `{ boundUnit: 's' }` if a metric's latency `bound` is written with a time unit, such as `500ms`. The bound
+ * stays in seconds for now, because the unit of a preset's histogram is not known yet.
  */
 export const readBoundUnit = (metric: MapTree): { readonly boundUnit?: 's' } =>
   parseThresholdQuantity(getScalarText(metric, 'bound').trim())?.dimension === 'time' ? { boundUnit: 's' } : {};
@@ -108,9 +108,10 @@ export interface QueryUnit {
 }
 
 /**
- * Returns the unit of a metric's query, or null if it is ambiguous. If the metric's `unit` key holds a name such as
- * `percent`, it overrides the unit inferred from the query. A symbol such as `%` does not, because users may also set
- * it only as a display label, for a query that returns a ratio and has `max: 5%`.
+ * Returns the unit of a metric's query, or null if it is ambiguous.
+ *
+ * A name such as `unit: percent` overrides the unit inferred from the query, unless the query provably computes a ratio
+ * of counters. A symbol such as `unit: %` does not override it, because users also set symbols as mere display labels.
  */
 export const inferQueryUnit = (metric: MapTree, dimension: UnitDimension): QueryUnit | null => {
   const histogram = getScalarText(metric, 'histogram');

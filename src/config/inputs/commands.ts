@@ -32,7 +32,7 @@ export const isNamespaceWideCommand = (command: CommandChoice): boolean => comma
 const URGENT_COMMANDS: readonly CommandChoice[] = ['status', 'pause', 'abort', 'sweep'];
 
 /**
- * Returns true for commands that inspect, stop or recover a rollout. An error in an input that they do not use must not
- * block them. Commands that send more traffic to the canary are not urgent, and fail on any input error.
+ * Returns true for `status`, `pause`, `abort` and `sweep`, which must not be blocked by an error in an input that they
+ * do not use. Commands that send more traffic to the canary fail on any input error.
  */
 export const isUrgentCommand = (command: CommandChoice): boolean => URGENT_COMMANDS.includes(command);

@@ -113,7 +113,10 @@ const buildRatioSchema = () => {
   const numberSchema = z.number({ error }).gt(0, { error }).lt(1, { error });
   return z.union([numberSchema, z.string().meta({ pattern: PERCENTAGE_PATTERN })], { error });
 };
-/** An SLO written as a number of 1 or more is converted to a percentage string before this schema is applied. */
+/**
+ * Builds the schema of a metric's `slo`. A number of 1 or more, such as 99.9, is converted to a percentage string
+ * before validation.
+ */
 const buildSloSchema = () => {
   const error = createNumberErrorFormatter('an SLO such as `99.9%`', describeInvalidSlo);
   return z.union(

@@ -41,8 +41,7 @@ export interface InputDefinition {
   readonly allowed: readonly string[] | null;
   /**
    * The input's default in action.yml, which the GitHub runner fills in. Use it only for inputs that the config file
-   * cannot set. The action cannot distinguish such a default from a value set in the workflow, so it would override the
-   * config file.
+   * cannot set, because the action would take the default for a workflow value and override the file.
    */
   readonly actionDefault: string | null;
 }

@@ -69,7 +69,7 @@ export const VENDOR_INPUTS = [
 
 /**
  * Every input, in documentation order. action.yml, the JSON schema and docs/reference/inputs.md are generated from this
- * table, and the readers take their defaults, choices and limits from it.
+ * table. The config parser also takes its defaults, choices and limits from it.
  */
 const INPUT_TABLE = [
   {
@@ -315,8 +315,8 @@ const INPUT_TABLE = [
       defineInput({
         name: 'min-canary-replicas',
         type: 'number',
-        // The default of 1 is only documented, and is not stored in the spec. Without `min-canary-replicas`, the
-        // canary's pod count for a weight is rounded up to 1 anyway.
+        // The default of 1 for `min-canary-replicas` exists only in the documentation. It need not be applied, because
+        // the canary's pod count is always rounded up.
         defaultDescription: '1',
         example: '3',
         description: 'The minimum number of canary pods at every weight.',

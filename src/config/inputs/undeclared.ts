@@ -3,9 +3,10 @@ import { findMapEntry, parseYaml, type Tree } from '../text/tree.ts';
 import { findClosestName, quoteUserValue } from '../text/words.ts';
 import { INPUT_NAMES } from './inputs.ts';
 
-// The GitHub runner passes a step's `with:` keys to an action as `INPUT_*` environment variables (actions/runner
-// 02835c2, ActionRunner.cs). An input that action.yml does not declare may therefore be a `with:` key, or an unrelated
-// `INPUT_*` variable of the job. Only the workflow file shows which it is.
+// The context needed to find this action's step in the workflow file.
+//
+// The GitHub runner passes `with:` keys as `INPUT_*` environment variables (actions/runner 02835c2, ActionRunner.cs).
+// Only the workflow file shows whether an undeclared input is a `with:` key or an unrelated variable of the job.
 
 export interface ActionStepContext {
   /** The text of the workflow file, or the empty string if it is not in the workspace. */
@@ -37,9 +38,9 @@ export const listStepInputKeys = ({ workflow, job, action }: ActionStepContext):
 };
 
 /**
- * Returns true if an unknown input, such as `dry-run` or `private-cluster`, certainly comes from the step's `with:` and
- * not from an `INPUT_*` variable of the job. Its name must be a known input of another deployment tool, and contain a
- * hyphen, which shell variable names cannot.
+ * Returns true if an unknown input such as `dry-run` must come from the step's `with:`, not from an `INPUT_*` variable
+ * of the job. Its name must contain a hyphen, which shell variables cannot, and `findInputAliasAdvice` must recognise
+ * it.
  */
 export const isCertainlyStepInput = (name: string): boolean =>
   name.includes('-') && findInputAliasAdvice(name) !== null;

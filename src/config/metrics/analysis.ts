@@ -24,9 +24,8 @@ export const readAnalysisSpec = (reader: ConfigReader): AnalysisSpec => ({
 });
 
 /**
- * Reads a multiple of stable's error rate, such as `3` or `3x`, below which the canary's error rate must be proven to
- * stay. A value below the smallest multiple that the analysis tests is rejected, because that proof could never succeed
- * and every release would be blocked.
+ * Reads a limit on the canary's error rate, given as a multiple of stable's, such as `3` or `3x`. Values below the
+ * smallest multiple that the analysis tests are rejected, because no release could ever meet them.
  */
 const readMultiplierInput = (reader: ConfigReader, name: InputName): number | null => {
   const tree = getScalarInput(reader, name);

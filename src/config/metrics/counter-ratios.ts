@@ -18,8 +18,8 @@ export interface CounterRatio {
   /** True if the numerator and denominator select the same series. */
   readonly isConstant: boolean;
   /**
-   * The label that both filters the ratio's numerator and appears in its `by (…)`, or null. This is a mistake in the
-   * query, because each group is then divided by itself and the ratio is constant.
+   * A label that filters the ratio's numerator and also appears in its `by (…)`, which divides each group by itself.
+   * Set only for success ratios and for the `le` label, and null otherwise.
    */
   readonly groupedFilterLabel: string | null;
 }
@@ -56,8 +56,8 @@ export const getOutcomeThatRaisesRatio = ({
 };
 
 /**
- * Recognises `x > 0` and `x or vector(N)`, which guard against no traffic and missing data. `value` is N, or null for
- * the first form.
+ * Recognises the PromQL guards `x > 0` (against no traffic) and `x or vector(N)` (against missing data). The returned
+ * `value` is N, or null for `x > 0`.
  */
 const parseNoDataGuard = (
   expression: Expression,
@@ -147,8 +147,8 @@ const parseCounterDivision = ({ args }: Expression): CounterRatio | null => {
   );
   const numeratorOutcome = otherOutcomes.length === 0 ? outcome : null;
   const groupedLabel = findFilterLabelInGrouping(numerator, numeratorMatchers);
-  // An error ratio that is grouped by its own status label is not reported as a mistake, although each group is divided
-  // by itself. Such a group only exists while requests fail, so the query still detects failures.
+  // Grouping an error ratio by its status label divides each group by itself, but is not reported as a mistake. An
+  // error group only exists while requests fail, so the query still detects failures.
   const groupedFilterLabel = numeratorOutcome === 'successes' || groupedLabel === 'le' ? groupedLabel : null;
   return {
     valueRange: [0, numerator.factor / denominator.factor],

@@ -26,8 +26,8 @@ export const warnOfInfrequentMeasurements = (
 };
 
 /**
- * Warns about a metric that may never fail, because even the longest step has time for no more measurements than its
- * `failure-limit` tolerates. The count of failed measurements resets at each step.
+ * Warns if a metric's `failure-limit` cannot be exceeded, because even the longest step has time for too few
+ * measurements. The count of failed measurements resets at each step.
  */
 export const warnOfUnreachableFailureLimit = (
   metrics: readonly ConfiguredMetric[],

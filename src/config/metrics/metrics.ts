@@ -202,7 +202,10 @@ const buildMetricSpec = (
   }
 };
 
-/** Reads a metric's unique name. A preset defaults to the preset's name, and every other metric must set `name`. */
+/**
+ * Reads a metric's unique name. Every metric must set `name`, except that a metric with `preset` is named after its
+ * preset by default.
+ */
 const readMetricName = (
   { tree, readScalar, report }: MetricFields,
   names: Map<string, SourcePosition>,

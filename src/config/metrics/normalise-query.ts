@@ -98,8 +98,9 @@ const removeCopyPasteArtefacts = (text: string): string =>
     .replace(/;$/, '');
 
 /**
- * Returns a valid query unchanged, and an invalid one with the fewest corrections that make it valid. If no correction
- * helps, the query is returned as written, so that errors point to the right position.
+ * Corrects common mistakes in an invalid PromQL query, using the fewest corrections that make it valid. A valid query
+ * is returned unchanged. If no correction helps, only string escapes are fixed, so that error positions still fit the
+ * user's text.
  */
 export const normalisePromql = (text: string, use: PromqlUse): string => {
   if (text.length > MAX_QUERY_LENGTH) return text;

@@ -1,4 +1,4 @@
-// Finds valid queries that cannot detect a bad version. A mistake that the expression itself proves is an error. A
+// Finds valid queries that cannot detect a bad version. A mistake that is certain from the query's text is an error. A
 // suspected mistake is a warning, and becomes an error only if stable's data confirms it.
 
 import type { RuleId } from '../../findings/catalog/index.ts';
@@ -56,8 +56,8 @@ export const applyQuerySanityChecks = (
     reporter.reportIneffectiveGate(rule, locateKey(key), message);
   const warnings = new Map(problems.filter((problem) => !isError(problem)).map(({ rule, message }) => [message, rule]));
   for (const [message, rule] of warnings) warn(rule, `: ${message}`);
-  // A query that reads the same data for canary and stable is only a warning. If the pods are scraped directly, the
-  // versions are separated anyway. Other metrics may also cover the canary.
+  // A query that reads the same data for canary and stable only causes a warning. Direct scraping of pods separates the
+  // versions anyway, and other metrics may cover the canary.
   if (!Object.values(getMetricQueries(metric)).every(hasPerVersionPlaceholder))
     warn(
       'query-same-for-both-versions',

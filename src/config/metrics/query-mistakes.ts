@@ -56,8 +56,8 @@ const buildMatcherProbeQuery = (
  */
 const UNEXPANDED_VARIABLE = /^\$\{?([A-Za-z_]\w*)|\$\{([A-Za-z_]\w*)\}/;
 /**
- * Matches an unexpanded variable such as `$namespace` in the regular expression of a label matcher. There, `$` anchors
- * the end of the text, so a pattern with letters after the `$` can never match.
+ * Matches an unexpanded variable such as `$namespace` in a `=~` label matcher. In a regular expression `$` means the
+ * end of the text, so a pattern with letters after it can never match.
  */
 const VARIABLE_IN_REGEX = /^[\w.*+/-]*\$\{?([A-Za-z_]\w*)[^|]*$/;
 

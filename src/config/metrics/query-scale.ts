@@ -20,7 +20,7 @@ export type UnitDimension = 'ratio' | 'time' | 'bytes' | 'cores';
 export interface QueryScale {
   /** The value that the query returns for 100%, one second, one byte or one core. */
   readonly factor: number;
-  /** True if the query does not prove its unit, and `factor` is only the most common interpretation of such a query. */
+  /** True if the query's unit is not certain, so that `factor` is only the most common interpretation. */
   readonly isGuess: boolean;
 }
 
@@ -150,7 +150,10 @@ const computeUnscaledUnitFactor = (expression: Expression, dimension: UnitDimens
   return right && right * leftMultiplier;
 };
 
-/** Returns the product of the constants by which an expression multiplies its series, regardless of their unit. */
+/**
+ * Returns the product of the constants by which a PromQL expression multiplies its series, such as 100 for `100 * x`.
+ * Units in metric names are ignored.
+ */
 const computeConstantMultiplier = (expression: Expression | undefined): number => {
   if (expression === undefined) return 1;
   const { factor, operand } = toLinearForm(expression);

@@ -26,7 +26,9 @@ const STATUS_REGEX_BY_COMPARISON: Readonly<Record<string, string>> = {
   '<=399': '!~"[45].."',
 };
 
-/** Builds a regular expression that matches a label name at the start of a matcher inside `{…}`, followed by `rest`. */
+/**
+ * Builds a regular expression that finds a label name inside a PromQL selector's `{…}`, followed by the pattern `rest`.
+ */
 const buildLabelMatcherRegex = (rest: string): RegExp =>
   new RegExp(String.raw`(?<=\{(?:[^{}]*,)?\s*)(\w+)\s*${rest}`, 'd');
 
@@ -69,8 +71,8 @@ const SYNTAX_HINTS: readonly (readonly [pattern: RegExp, hint: (parts: readonly 
 ];
 
 /**
- * Returns a hint to append to a syntax error for common mistakes, or the empty string. The parser alone only reports
- * where it stopped, often after the mistake. `sampleQuery` is the query with sample values for its placeholders.
+ * Returns a hint for a common PromQL syntax mistake, or the empty string. The parser only reports where it stopped,
+ * which is often after the mistake. `sampleQuery` is the query with sample values for its placeholders.
  */
 const suggestPromqlSyntaxFix = (query: string, sampleQuery: string): string => {
   const syntax = blankOutStringsAndComments(sampleQuery);
@@ -195,9 +197,8 @@ const describeDottedNameFix = (name: string, isLabel: boolean): string => {
 };
 
 /**
- * Builds the error for an unexpanded Grafana variable in a query, and suggests `{{window}}` instead. If the variable
- * follows `offset`, the advice is to remove the offset, because `offset {{window}}` would read data from outside the
- * current step.
+ * Builds the error for an unexpanded Grafana variable in a query, and suggests `{{window}}` instead. After `offset`, it
+ * suggests removing the offset, because `offset {{window}}` would read data from before the current step.
  */
 const describeGrafanaVariable = (before: string): string =>
   `Grafana variables are not expanded. ${/\boffset\s*-?\s*$/i.test(before) ? 'Remove this `offset`' : 'Use `{{window}}` for the range'}`;

@@ -49,8 +49,8 @@ export const reportAmbiguousUnit = (fields: MetricFields, keys: readonly string[
 };
 
 /**
- * Warns about each threshold whose conversion relies on a guessed unit, or where the query contradicts the declared
- * `unit`.
+ * Returns a warning for each metric threshold that was converted using a guessed unit, or whose declared `unit`
+ * contradicts the query.
  */
 export const listUnitWarnings = (fields: MetricFields): readonly RuleWarning[] => {
   const warnings: RuleWarning[] = [];
@@ -71,8 +71,8 @@ export const listUnitWarnings = (fields: MetricFields): readonly RuleWarning[] =
 };
 
 /**
- * Returns a metric's `min` and `max` as the user wrote them with a unit, such as `5%` or `500ms`. Also returns checks
- * for pre-flight, which use stable's actual value to detect that a threshold was converted to the wrong unit.
+ * Returns a metric's `min` and `max` as written, if they have a unit such as `5%` or `500ms`. Also returns pre-flight
+ * checks that use stable's actual value to detect a conversion to the wrong unit.
  */
 export const buildThresholdConversions = (fields: MetricFields): Pick<MeasuredSpec, 'written' | 'stableChecks'> => {
   const thresholds = listThresholdsWithUnits(fields, ['min', 'max']);
@@ -89,8 +89,8 @@ export const buildThresholdConversions = (fields: MetricFields): Pick<MeasuredSp
  */
 const MAX_PLAUSIBLE_RATIO = 2;
 /**
- * If stable's value is more than this many times a threshold in seconds, the query probably returns milliseconds. 30 is
- * about halfway between 1 and 1,000 on a logarithmic scale.
+ * If stable's value exceeds a threshold in seconds by more than this factor, the query probably returns milliseconds.
+ * 30 is about halfway between 1 and 1,000 on a logarithmic scale.
  */
 const UNIT_MISMATCH_FACTOR = 30;
 
@@ -116,8 +116,7 @@ const buildUnitSanityChecks = (threshold: ThresholdWithUnit): readonly StableChe
       // With `min: 99%`, a stable value such as 0.995 shows that the query returns a ratio and not a percentage. Stable
       // itself would fail the threshold of 99, but would meet 0.99.
       return key === 'min' && value > 0.01 ? buildCheck('error', value, 1) : [];
-    // A suspected wrong time unit is only a warning, because stable may really be that fast, or that slow during an
-    // incident.
+    // A suspected wrong time unit is only a warning. Stable may really be very fast, or very slow during an incident.
     case 'seconds':
       return buildCheck('warning', UNIT_MISMATCH_FACTOR * value, null);
     case 'milliseconds':

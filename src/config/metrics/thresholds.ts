@@ -89,7 +89,7 @@ const readMaxIncrease = ({ readScalar, report }: MetricFields): number | null =>
   return increase;
 };
 
-/** `max-decrease` must be below 100%, because a larger decrease could never fail. */
+/** Reads `max-decrease` as a ratio. It must be below 100%, because a metric could never fall by more than that. */
 const readMaxDecrease = ({ readScalar, report }: MetricFields): Pick<MeasuredSpec, 'maxDecrease'> => {
   const tree = readScalar('max-decrease');
   if (tree === null) return {};

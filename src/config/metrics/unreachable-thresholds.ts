@@ -22,8 +22,8 @@ export interface UnreachableThreshold {
   readonly key: 'min' | 'max';
   readonly message: string;
   /**
-   * True if the query itself proves that the threshold is wrong. Otherwise the mistake is inferred from metric names or
-   * status codes, and is only a warning.
+   * True if the threshold is certainly wrong, given the query's arithmetic. Otherwise the mistake is only suspected,
+   * for example from metric names or status codes, and is reported as a warning.
    */
   readonly isCertain: boolean;
   /** The condition on stable's query result that would confirm the suspected mistake. */
@@ -96,8 +96,8 @@ const checkRatioThresholdOnPercentQuery = (
 };
 
 /**
- * Detects a percentage threshold on a query that returns a ratio. `sum(rate(r{code=~"5.."}[1m])) / sum(rate(r[1m]))`
- * never exceeds 1, but Flagger's built-in queries return percentages.
+ * Detects a threshold such as `max: 5` on a query that returns a ratio from 0 to 1. The mistake is common because
+ * Flagger's built-in queries return percentages.
  */
 const checkPercentThresholdOnRatioQuery = (metric: ThresholdedQuery): UnreachableThreshold | null => {
   const { min, max } = metric;
@@ -131,7 +131,7 @@ const checkThresholdAgainstValueRange = (
   if (!passesAlways && maxValue >= lower && minValue <= upper) return null;
   const key = max === null || maxValue < lower ? 'min' : 'max';
   const message = `The query returns values from ${minValue} to ${maxValue}, so with \`${key}: ${key === 'min' ? min : max}\` no version can ${passesAlways ? 'fail' : 'pass'}. Check the threshold and the parentheses. An error percentage is \`(1 - successes / all) * 100\``;
-  // If the query returns a plain ratio or percentage, an unreachable threshold is only a warning. Users may set `max:
+  // If the query returns a percentage from 0 to 100, an unreachable threshold is only a warning. Users may set `max:
   // 100` on purpose, to report a value that never fails the canary.
   return { key, message, isCertain: getRatioFullScale(ratio) === null };
 };

@@ -17,15 +17,17 @@ import { getMetricQueries } from './query-checks.ts';
 import { hasPerVersionPlaceholder } from './syntax.ts';
 
 /**
- * A pre-flight condition that is met if the query returns any value for stable, which shows that its selector matches
- * stable's series.
+ * The condition that a query returns any value at all for stable. Pre-flight uses it to confirm that the query's
+ * selector matches stable's series.
  */
 const ANY_VALUE: StableCheck['when'] = { above: -Number.MAX_VALUE, upTo: null };
 
 /**
- * Reports queries that do not measure the canary separately from stable. For example, `app="web"` finds no canary
- * errors, because canary pods have a different `app` value. If another metric does select by version, this is only a
- * warning, because the query can still check the health of the whole service.
+ * Warns about queries that do not measure the canary separately from stable. For example, `app="web"` finds no canary
+ * errors, because canary pods have a different `app` value.
+ *
+ * If no metric selects by version, pre-flight also gets a check that rejects the query when it returns data for stable.
+ * Otherwise the query is allowed, because it can still check the health of the whole service.
  */
 export const applyVersionSelectorChecks = (
   metrics: readonly ConfiguredMetric[],
@@ -105,8 +107,8 @@ const listDeploymentNameMatchers = (query: string, deployment: string): readonly
 };
 
 /**
- * A PromQL `offset` of at least this length is reported, because it reads a time before the canary pods existed.
- * Shorter offsets are not reported, because the pods may run long enough to have data for them.
+ * The shortest PromQL `offset` that triggers a warning about reading data from before the canary pods existed. The pods
+ * may run long enough to have data for a shorter offset.
  */
 const MIN_LONG_OFFSET_MS = 3_600_000;
 

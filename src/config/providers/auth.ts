@@ -18,8 +18,8 @@ interface CloudHost {
 }
 
 /**
- * Matches an AWS region. Its words must not contain digits, because `monitoring.s3-us-west-2.amazonaws.com` is an S3
- * bucket that anyone can own.
+ * Matches an AWS region name. Digits are only allowed at the end, so that the S3 bucket host
+ * `monitoring.s3-us-west-2.amazonaws.com`, which anyone can own, does not match.
  */
 const AWS_REGION_PATTERN = '[a-z]{2,4}(?:-[a-z]+){1,2}-\\d{1,2}';
 
@@ -210,8 +210,8 @@ export interface AuthTarget extends Omit<CloudHost, 'cloud'> {
   readonly url: string;
   readonly headers?: readonly Header[];
   /**
-   * The cloud whose authentication this metrics provider always needs, if any. That authentication is used even without
-   * a login input such as `store-login`, unless the headers include `Authorization`.
+   * The cloud whose credentials this metrics provider requires, if any. They are used even without a login input such
+   * as `store-login`, unless an `Authorization` header is set.
    */
   readonly cloud?: Cloud;
 }
@@ -265,8 +265,8 @@ const listAuthTargetProblems = (
 ): readonly string[] => {
   const input = `\`${target.input}\``;
   const hostCloud = host?.cloud ?? cloud;
-  // The login input may name a different cloud than the metrics provider usually needs. If the URL is not a known cloud
-  // endpoint, that is only a warning, because the host may be a proxy with its own authentication.
+  // A login input for a different cloud than the metrics provider usually needs is only a warning if the host is
+  // unknown. The host may be a proxy with its own authentication.
   if (host === null && target.cloud !== undefined && target.cloud !== cloud)
     reader.warn(
       'provider-auth-other-cloud',

@@ -25,8 +25,8 @@ const [TYPE_KEY, CREDENTIALS_KEY] = [buildYamlKeyRegex('type'), buildYamlKeyRege
 /** Matches a parent key such as `headers:`, which users copy along with the headers from a chart or config file. */
 const PARENT_KEY_LINE = /^(?:(?:http|custom|extra)?_?headers|basic_?auth):$/i;
 /**
- * Matches a line with curl's `-u USER:PASSWORD`. A bare `USER:PASSWORD` looks like a header, so it only matches if the
- * user is a number, as in Grafana Cloud. A number is unlikely to be a header name.
+ * Matches a line with curl's `-u USER:PASSWORD`. Without `-u`, the line only matches if the user is a number, as in
+ * Grafana Cloud, because any other `USER:PASSWORD` could be a header.
  */
 const USER_PASSWORD_LINE = /^(?:(?:-u|--user)[\s=]+["']?([^\s"':]+:[^\s"']+)["']?|(\d+:[^\s:]+))$/;
 /** Matches `-u USER:PASSWORD` among other curl options. */
@@ -37,10 +37,12 @@ const TOKEN_KEY = /^bearer_?token$/i;
 const BARE_AUTH_VALUE = /^(?:bearer|basic)\s+\S+$/i;
 
 /**
- * Parses headers in common formats: `Name: value` lines, quoted or as a list; OpenTelemetry's `Name=value`; curl
- * options; Argo Rollouts' `key:` (or `name:`) and `value:`; Prometheus's `username:` and `password:`; a scheme
- * followed by a token; and JSON. Masking and the HTTP client share this parser, so that nothing is sent without being
- * masked.
+ * Parses pasted HTTP headers into `Name: value` lines. Secret masking and the HTTP client share this parser, so that no
+ * header is sent without being masked.
+ *
+ * It accepts `Name: value` lines (also quoted or as a list), curl options, JSON and a bare `Bearer TOKEN`. It also
+ * accepts OpenTelemetry's `Name=value`, Argo Rollouts' `key:` (or `name:`) and `value:`, and Prometheus's `username:`
+ * and `password:`.
  */
 export const parseHeaderLines = (text: string): readonly HeaderLine[] => {
   const json = parseJsonHeaders(text.trim());
@@ -54,8 +56,8 @@ export const parseHeaderLines = (text: string): readonly HeaderLine[] => {
 };
 
 /**
- * Parses the headers that start on a line. A `username:` or `name:` line is joined with the next line, which then has
- * no header of its own.
+ * Parses the headers that start on a line. A `username:` and `password:` pair, or a `name:` and `value:` pair, spans
+ * two lines and is returned for the first of them.
  */
 const parseHeadersWithAdjacentLines = (line: string, previousLine: string, nextLine: string): readonly string[] => {
   const [user, password] = [USER_KEY.exec(line)?.[1], PASSWORD_KEY.exec(nextLine)?.[1]];
@@ -125,7 +127,7 @@ const normaliseHeaderLine = (text: string): string => {
   const unencodedCredentials = /^authorization$/i.test(name)
     ? /^basic\s+(\S+:\S+)$/i.exec(stripSurroundingQuotes(value))?.[1]
     : undefined;
-  // A duplicate `Bearer` is removed, which occurs when the secret already includes the scheme.
+  // Removes the duplicate in `Bearer Bearer TOKEN`, which occurs when the secret already includes the scheme.
   return unencodedCredentials === undefined
     ? `${name}: ${stripSurroundingQuotes(value).replace(/^bearer\s+(?=bearer\s)/i, '')}`
     : formatBasicAuthHeader(unencodedCredentials);

@@ -12,9 +12,11 @@ import { isScrapeOff, SCRAPE_OFF } from './scrape.ts';
 const SCRAPE_INPUTS: readonly InputName[] = ['scrape', 'scrape-router'];
 
 /**
- * Returns true if a metrics source input, such as `prometheus` or `scrape`, is set to anything but exactly `off`. A
- * malformed value counts as enabled. `scrape: false` counts too, although it scrapes nothing. A release whose metrics
- * tolerate missing data can succeed with that setting, so it must not be rejected for having no source.
+ * Returns true if a metrics source input, such as `prometheus` or `scrape`, is set to anything other than exactly
+ * `off`, even a malformed value.
+ *
+ * `scrape: false` counts as enabled, although it scrapes nothing. This keeps it valid for releases whose metrics
+ * tolerate missing data.
  */
 const isSourceEnabled = (reader: ConfigReader, name: InputName): boolean =>
   reader.getInput(name) !== null && getScalarInput(reader, name)?.text.trim() !== SCRAPE_OFF;
@@ -83,8 +85,8 @@ const rejectQueriesWithoutPrometheus = (reader: ConfigReader): void => {
 };
 
 /**
- * Warns if `scrape` or `scrape-router` is set but no metric can use it. Direct scraping cannot evaluate a `query`, so
- * the input is a misunderstanding or a leftover.
+ * Warns if `scrape` or `scrape-router` is set but no metric can use it. Direct scraping cannot evaluate a `query`
+ * metric.
  */
 export const warnOfUnusedScraping = (reader: ConfigReader, metrics: ParsedInputs['metrics']): void => {
   if (metrics === null || metrics.some(({ kind, store }) => kind !== 'measured' && store === undefined)) return;

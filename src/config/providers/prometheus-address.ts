@@ -35,8 +35,8 @@ const addMissingScheme = (text: string): string => {
 /** Matches a Prometheus UI link copied from a browser: `/graph?g0.expr=…`, or `/query?g0.expr=…` in Prometheus 3. */
 const QUERY_UI_PAGE = /\/(?:graph|query)\?g0\./;
 /**
- * Matches the URL paths of UI pages in Prometheus, Thanos and VictoriaMetrics, and of Prometheus's probes. Such a path
- * is removed from the user's URL, instead of being used as the server's path prefix.
+ * Matches the URL paths of UI pages in Prometheus, Thanos and VictoriaMetrics, and of Prometheus's health endpoints. A
+ * matching path is removed from the user's URL, because it is not the server's path prefix.
  */
 const UI_PAGE_PATH =
   /\/(?:graph|alerts|rules|targets|service-discovery|tsdb-status|stores|vmui|federate|-\/(?:ready|healthy))$/;
@@ -111,9 +111,9 @@ const findUrlSchemeWarning = (rawUrl: string): string | null => {
 };
 
 /**
- * Warns if the path of a Prometheus URL looks like a UI page or a remote write endpoint. Such a path is removed or
- * rewritten, which would be wrong if it is really the server's path prefix. A path under `/api/v1` is unambiguous and
- * needs no warning.
+ * Returns a warning if the path of a Prometheus URL looks like a UI page or a remote write endpoint. The path is then
+ * removed or rewritten, which is wrong if it is really the server's path prefix. Query paths under `/api/v1` are
+ * unambiguous and get no warning.
  */
 const findUrlPathWarning = ({ pathname, search }: URL): string | null => {
   const path = pathname.replace(/\/+$/, '');
@@ -241,8 +241,8 @@ const withEncodedUserinfo = (text: string): string => {
 };
 
 /**
- * Detects a password with an unencoded `/`, `?` or `#`. The start of the credentials would be parsed as the host and
- * port, and the rest would be sent to that host.
+ * Returns true if a URL has an `@` after its host, which suggests a password with an unencoded `/`, `?` or `#`. Part of
+ * that password would be sent to the wrong host.
  */
 const hasAtSignAfterHost = ({ pathname, search, hash }: URL): boolean => `${pathname}${search}${hash}`.includes('@');
 

@@ -14,7 +14,8 @@ const LEFTOVER_SYNTAX = /^(?:['"`]|-)/;
 const RESERVED_HEADERS = ['host', 'connection', 'content-length', 'transfer-encoding', 'upgrade', 'te', 'trailer'];
 
 /**
- * Matches a scheme without a token, which is the result of `Bearer ${{ secrets.TOKEN }}` if the secret does not exist.
+ * Matches an `Authorization` scheme without a token. `Bearer ${{ secrets.TOKEN }}` expands to this if the secret does
+ * not exist.
  */
 const AUTH_SCHEME_WITHOUT_TOKEN = /^(?:bearer|basic|token)$/i;
 
@@ -56,8 +57,8 @@ const CREDENTIAL_FILE_KEY = /(?:token|password|credentials)[-_]?(?:file|path)$/i
 const SECRET_PLACEHOLDER = /^(?:\w+ +)?(?:\$?\{*\s*secrets\.\w+\s*\}*|\{\{.*\}\}|\*\*\*)$/;
 
 /**
- * Warns about a header value that is only a placeholder for a secret. It is valid and is sent, but the resulting 401
- * would not explain the cause.
+ * Returns a warning if a header value is only a placeholder for a secret. The header is still sent, and the resulting
+ * 401 alone would not explain the cause.
  */
 const findHeaderPlaceholderProblem = (name: string, value: string): string | null => {
   const secret = `\`\${{ secrets.NAME }}\``;

@@ -93,9 +93,8 @@ export const readPrometheusSpec = (reader: ConfigReader): PrometheusSpec | null 
   if (address.kind === 'url' && sendsCredentialsUnencrypted(address.url, requestHeaders)) {
     reader.warn('credentials-over-http', 'Credentials are sent to `prometheus` unencrypted, over `http://`');
   }
-  // A pull request can change a URL in the config file, and so redirect the headers. For other metrics providers,
-  // sending headers to such a URL is an error. For Prometheus it is only a warning, to stay compatible with the first
-  // version of this action.
+  // A pull request can change a URL in the config file, and so redirect the secret headers. This is an error for other
+  // metrics providers, but only a warning for Prometheus, for compatibility with this action's first version.
   if (address.kind === 'url' && urlInput?.source === 'file' && headers.length > 0)
     reader.warn(
       'credentials-to-file-address',

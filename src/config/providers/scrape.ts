@@ -90,7 +90,8 @@ const findPortProblem = (port: string): string | null => {
 };
 
 /**
- * The metrics path is appended to the API server's pod proxy URL, so it must not be able to escape to another API path.
+ * Checks that a metrics path cannot escape to another Kubernetes API path, because it is appended to the API server's
+ * pod proxy URL.
  */
 const findMetricsPathProblem = (path: string): string | null => {
   if (/[?#]/.test(path)) return 'The path must not contain `?` or `#`';

@@ -118,8 +118,8 @@ export const readObjectNameInput = (reader: ConfigReader, name: InputName, form:
 
 /**
  * Lowercases a name if that makes it valid, because `github.event.repository.name` may have capitals and Kubernetes
- * names cannot. Random-looking text is left unchanged: it may be a secret in the wrong input, and its lowercase form
- * would not be masked.
+ * names cannot. Random-looking text is left unchanged, because it may be a misplaced secret whose lowercase form would
+ * not be masked.
  */
 const lowerCaseIfNeeded = (text: string, form: NameForm): string => {
   const lowerCaseName = text.toLowerCase();

@@ -77,7 +77,10 @@ const MAX_BODY_LENGTH = 500;
 const CHECK_KINDS = ['path', 'workflow', 'job'] as const;
 type CheckKind = (typeof CHECK_KINDS)[number];
 
-/** The optional keys that are only valid for each kind of check. */
+/**
+ * The optional keys of an entry in `checks`, by the kind of check that accepts them. Keys that every kind accepts are
+ * not listed.
+ */
 const KEYS_BY_CHECK_KIND: Readonly<Record<CheckKind, readonly string[]>> = {
   path: ['status', 'body', 'port'],
   workflow: ['at'],

@@ -81,9 +81,11 @@ const warnOfDryRunMode = (reader: ConfigReader, { metrics, judgement }: ReleaseI
 };
 
 /**
- * Rejects the metrics if all of those that can trigger a rollback read the same counters for canary and stable. Such a
- * metric compares the data with itself, so any version would pass. An error rate `ceiling` does not help: it only
- * applies while stable is below it, and here stable has the same value as the canary.
+ * Rejects the metrics if every metric that can trigger a rollback reads the same counters for canary and stable,
+ * because any version would then pass.
+ *
+ * An error rate `ceiling` does not help. It only applies while stable is below it, and here stable has the same value
+ * as the canary.
  */
 const rejectSelfComparingMetrics = (reader: ConfigReader, { metrics, sources, judgement }: ReleaseInputs): void => {
   // With `scrape`, a metric does not need to select by version, because scraping the pods directly separates canary
@@ -134,8 +136,8 @@ const rejectCanaryDeploymentWithManifest = (reader: ConfigReader, { canaryDeploy
 };
 
 /**
- * With `promote-at: last-step`, stable serves traffic throughout. Rejects `until: promotion` and a weight of 100, which
- * both need all traffic on the canary.
+ * Rejects `until: promotion` and a final weight of 100 when `promote-at` is `last-step`. Both need all traffic on the
+ * canary, but with `last-step` stable keeps serving traffic.
  */
 const rejectAllTrafficWithPromoteAtLastStep = (
   reader: ConfigReader,

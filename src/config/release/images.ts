@@ -135,8 +135,8 @@ const describeTruncatedTag = (image: string): string =>
   `The tag of ${quoteUserValue(image)} ends with ${quoteUserValue(image.slice(-1))}. Check whether a variable after it is empty`;
 
 /**
- * Keeps only the most immutable tag of each image repository. If several repositories remain, they are later assigned
- * to the containers that already use them. Returns null if one repository has two digests.
+ * Keeps one image reference for each repository, preferring digests and tags that are unlikely to move. Each is later
+ * assigned to the container that already uses its repository. Returns null if one repository has two digests.
  */
 const selectOneTagPerRepository = (
   images: readonly string[],
@@ -158,8 +158,8 @@ const selectOneTagPerRepository = (
 };
 
 /**
- * Images with the same last path segment are treated as copies in different registries. Warns if their tags differ,
- * because they may then be different builds.
+ * Warns if images from different repositories have the same last path segment but different tags. They are treated as
+ * copies of one image in several registries, but may be different builds.
  */
 const warnOfSameNamedImages = (images: readonly string[], warn: ConfigReporter['warn']): void => {
   const getTagOrDigest = (image: string): string => normalizeImageName(image).slice(getImageRepository(image).length);
@@ -216,8 +216,8 @@ const areTagsOfOneImage = (images: readonly string[]): boolean => {
 };
 
 /**
- * The kinds of image reference, from a digest to the most mutable tag. If `image` lists several tags of one image, the
- * most immutable is released, because pods that start later must pull the same image.
+ * Predicates that rank image references, from a digest down to the tags most likely to move. If `image` lists several
+ * tags of one image, the best-ranked is released, so that pods that start later pull the same image.
  */
 const TAG_PREFERENCES: readonly ((image: string) => boolean)[] = [
   (image) => getImageDigest(image) !== null,

@@ -34,8 +34,8 @@ export const readJobManifestText = (
 };
 
 /**
- * Replaces the braces of known placeholders before parsing, because YAML would read `image: {{image}}` as a map. Other
- * braces are kept, since a test script may have its own templates.
+ * Escapes known placeholders in a Job manifest before parsing, because YAML would read `image: {{image}}` as a map.
+ * Other braces are kept, because a test script may have its own templates.
  */
 const escapeJobPlaceholders = (path: string, text: string, { warn }: ConfigReader): string =>
   text.replace(/\{\{ *((?:args\.)?[\w-]+) *\}\}/g, (placeholder, name: string, offset: number) => {

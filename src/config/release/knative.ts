@@ -44,8 +44,8 @@ const isWorkloadItsOwnRoute = (route: RouteChoice | null, name: string | null): 
     route.routes.every((routeRef) => routeRef.kind === KNATIVE_SERVICE_KIND && routeRef.name === name));
 
 /**
- * A Knative Service splits its own traffic, so it is its own route. Reports inputs that conflict with that, and returns
- * an empty object for a Deployment.
+ * Returns the `workload` and `route` of a Knative Service, which splits its own traffic and so is its own route.
+ * Reports inputs that conflict with that. Returns an empty object for a Deployment.
  */
 export const resolveKnativeRoute = (
   reader: ConfigReader,

@@ -129,8 +129,8 @@ export const readLoadSpec = (reader: ConfigReader): Pick<Spec, 'load'> => {
   const defaultRate = Math.max(1, Math.floor(DEFAULT_TOTAL_RATE / Math.max(1, entriesWithoutRate)));
   const requests = entries.map((entry) => readLoadRequest(entry, defaultRate, reader));
   const url = address === null ? null : readLoadUrl(address, reader);
-  // A `load` entry with an invalid `rate` already has its own error. It is left out of the total request rate, so that
-  // its fallback rate cannot cause a second error for exceeding the maximum.
+  // A `load` entry with an invalid `rate` is left out of the total request rate. It already has an error, and its
+  // fallback rate could cause a second one for exceeding the maximum.
   const isRateInvalid = entries.map(
     (entry) => findMapEntry(entry, 'rate') !== null && getScalarField(reader, entry, 'rate') === null,
   );

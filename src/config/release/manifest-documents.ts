@@ -75,8 +75,8 @@ const parseYamlDocuments = (text: string, conversions?: Conversions): DocumentsR
 };
 
 /**
- * YAML copied from a web page may be indented with non-breaking spaces. They are only replaced as a last resort,
- * because a value may contain them on purpose.
+ * Parses a manifest. If that fails, it retries with non-breaking spaces replaced, because YAML copied from a web page
+ * may be indented with them. This is a last resort, because a value may contain them on purpose.
  */
 const parseManifestWithFallbacks = (
   file: string,
@@ -103,9 +103,8 @@ const describeManifestParseError = ({ kind, message }: ManifestParseError, text:
 };
 
 /**
- * Finds duplicate keys that lose data, such as a second `env` in a workload, or a second `kind` from files joined
- * without `---`. Other duplicates are tolerated, because charts that include two sets of labels repeat keys, and Helm
- * installs them.
+ * Finds duplicate YAML keys that lose data, such as a second `env` in a workload, or a second `kind` from files joined
+ * without `---`. Other duplicates are tolerated, because Helm installs charts that repeat label keys.
  */
 const findHarmfulDuplicateKeys = ({ value, duplicateKeys }: ManifestDocument): ManifestDocument['duplicateKeys'] => {
   const isWorkload = /^(?:Deployment|Rollout|Job|\w*List)$/.test(asString(asRecord(value)['kind']) ?? '');

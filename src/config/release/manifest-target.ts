@@ -127,9 +127,9 @@ export const inferDeploymentFromManifest = (reader: ConfigReader, images: readon
 };
 
 /**
- * Finds a workload other than a Deployment, such as a StatefulSet, that runs the released image. Returns null if a
- * Deployment runs it too. In such a manifest the only Deployment may be the app's database, which must not be chosen as
- * the target and given the app's image.
+ * Finds a workload other than a Deployment or Job, such as a StatefulSet, that runs the released image. Returns null if
+ * a Deployment runs it too. If one is found, the manifest's only Deployment may be the app's database, which must not
+ * get the app's image.
  */
 const findOtherWorkloadRunningImage = (
   objects: readonly LocatedManifestObject[],

@@ -89,9 +89,8 @@ const listContainerNames = (podSpec: UnknownRecord): ContainerNames => {
 };
 
 /**
- * Assigns each image that has no container name to the only container that uses the same repository, as a release
- * without a manifest does. A leftover image is dropped if it has the same last path segment as an assigned one, because
- * it is taken to be a copy in another registry.
+ * Assigns each image without a container name to the only container that uses the same repository. An unassigned image
+ * is dropped if its last path segment equals an assigned image's, because it is probably a copy in another registry.
  */
 const assignImagesByRepository = (images: readonly ImageChange[], podSpec: UnknownRecord): readonly ImageChange[] => {
   const containers = asArray(podSpec['containers']).map(asRecord);
@@ -207,9 +206,8 @@ const reportNonStringLabelsAndAnnotations = (template: UnknownRecord, report: Re
 };
 
 /**
- * Reports a Deployment's `matchLabels` that its pod template's labels do not satisfy. The API server would reject the
- * mismatch too, but the user would only learn of it after all other pre-flight checks. `matchExpressions` are not
- * checked here.
+ * Reports a Deployment whose `matchLabels` do not match its pod template's labels. The API server would reject it too,
+ * but only after all other pre-flight checks. `matchExpressions` are not checked.
  */
 const reportSelectorMismatch = (spec: UnknownRecord, template: UnknownRecord, report: ReportAtPath): void => {
   const matchLabels = asRecord(asRecord(spec['selector'])['matchLabels']);

@@ -67,8 +67,8 @@ const isHelmTestHook = ({ content }: LocatedManifestObject): boolean =>
   );
 
 /**
- * The fields of other manifest objects that are saved, to compare them with the cluster. The content of Secrets and of
- * unlisted kinds is never saved.
+ * For each kind of object in the manifest besides the released Deployment, the fields that are saved for comparison
+ * with the cluster. The content of Secrets and of unlisted kinds is never saved.
  */
 const COMPARED_FIELDS_BY_KIND: Readonly<Record<string, readonly string[]>> = {
   'v1 ConfigMap': ['data', 'binaryData'],

@@ -101,9 +101,8 @@ const resolveRouteKind = (
   const unsupportedRoute = catalog.wordsInstead.find(({ words }) => words.includes(word));
   const kinds = findRouteKindsByName(word, catalog);
   const [kind, ...otherKinds] = kinds;
-  // A word that users often put in `route` by mistake gets its advice, unless it is a supported route's alias or
-  // includes an API group. A bare `service` therefore means the core Service, which is rejected, and not a Knative
-  // Service.
+  // A `route` word that is a common mistake is rejected with advice, unless it is a supported alias or includes an API
+  // group. For example, a bare `service` is rejected as the core Service, not read as a Knative Service.
   const isExplicitKind = kind !== undefined && (kind.aliases.includes(word) || word.includes('.'));
   if (unsupportedRoute !== undefined && !isExplicitKind)
     return problem(`${quoteUserValue(word)} is not a supported route: ${unsupportedRoute.advice}`);

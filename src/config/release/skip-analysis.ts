@@ -35,8 +35,8 @@ export const withoutAnalysisInputs = (reader: ConfigReader): ConfigReader => ({
 });
 
 /**
- * Builds the only step for `skip-analysis`. Its weight is 100%, or 50% if stable is updated in place, because stable
- * then serves traffic during its own rolling update.
+ * Builds the only step for `skip-analysis`, at weight 100. The weight is 50 if `isInPlace`, which means that stable
+ * keeps serving traffic during its own rolling update.
  */
 export const buildSkipAnalysisStep = (isInPlace: boolean): StepSpec => ({
   weight: isInPlace ? ALL_TRAFFIC / 2 : ALL_TRAFFIC,

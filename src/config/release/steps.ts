@@ -84,8 +84,8 @@ export const resolveSelectorSwitchFallback = (
 };
 
 /**
- * At weight 0, only `preview` or `match` requests reach the canary. Rejects a step at weight 0 without either input, or
- * without later steps.
+ * Rejects a first step at weight 0 if no later step follows, or if neither `preview` nor `match` is set. At weight 0,
+ * only requests selected by those inputs reach the canary.
  */
 const rejectUselessZeroWeight = ([first, ...laterSteps]: readonly StepSpec[], reader: ConfigReader): void => {
   if (first?.weight !== 0) return;
@@ -170,8 +170,8 @@ const buildStepsFromWeights = (reader: ConfigReader, splitBy: SplitBy): readonly
 };
 
 /**
- * Rejects `keep-stable` unless the strategy is blue-green. There is no error if `keep-stable` comes from the config
- * file and the workflow overrides `strategy`, because other releases that share the file may need it.
+ * Rejects `keep-stable` for a strategy other than blue-green. It is tolerated in the config file if the workflow
+ * overrides `strategy`, because other releases that share the file may need it.
  */
 const rejectKeepStableWithoutBlueGreen = (reader: ConfigReader): void => {
   const keepStableInput = reader.getInput('keep-stable');
@@ -200,9 +200,9 @@ const readStepsInput = (stepsInput: InputValue, reader: ConfigReader): readonly 
 };
 
 /**
- * Returns an error that suggests merging consecutive steps of the same weight into one longer step, or null. Such steps
- * are often copied from Argo Rollouts, which has a step for each pause. Simply dropping the repeats would shorten the
- * time at that weight.
+ * Returns an error that suggests merging consecutive steps of the same weight into one longer step, or null. Repeated
+ * weights often come from Argo Rollouts, which has a step for each pause. Dropping the repeats would shorten the time
+ * at that weight.
  */
 const findRepeatedWeightProblem = (steps: readonly StepSpec[]): string | null => {
   const weights = steps.map(({ weight }) => weight);

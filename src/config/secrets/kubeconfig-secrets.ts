@@ -14,9 +14,10 @@ const MAX_FILE_NAME_LENGTH = 255;
 const FILE_NAME_WORD = /^(?:[a-z]{0,15}\d{0,4}|\d{0,14})$/i;
 
 /**
- * Lists the values to mask in a kubeconfig that was passed as text. A plain kubeconfig, quoted or not, has its
- * credentials masked, and also its whole text if that is one line. Its cluster names and URLs are not masked, because
- * they appear in every report. An encoded or unparsable kubeconfig is also masked as a whole.
+ * Lists the values to mask in the `kubeconfig` input.
+ *
+ * In a plain kubeconfig the credentials are masked, and so is the whole text if it is one line. Cluster names and URLs
+ * stay visible, because they appear in every report. An encoded or unparsable kubeconfig is masked entirely.
  */
 export const listKubeconfigSecrets = (input: string): readonly string[] => {
   const kubeconfig = classifyKubeconfigInput(input);
@@ -54,9 +55,9 @@ const isTokenLikePath = (path: string): boolean => {
 };
 
 /**
- * Splits a kubeconfig into the pieces to mask: each line, and each long run of characters without a separator. The
- * GitHub runner masks line by line, and lines alone would miss a damaged kubeconfig that is printed with different line
- * breaks.
+ * Splits a kubeconfig into the pieces to mask: each line, and each long run of characters without a separator. The runs
+ * are needed because a damaged kubeconfig may be printed with different line breaks, and the GitHub runner masks line
+ * by line.
  */
 const listLinesAndFragments = (text: string): readonly string[] => [...text.split('\n'), ...listLongFragments(text)];
 
@@ -64,8 +65,8 @@ const listLongFragments = (text: string): readonly string[] =>
   text.split(/\\[nr]|[\s"',{}[\]\\]+/).filter((piece) => piece.length >= MIN_FRAGMENT_LENGTH);
 
 /**
- * Lists the pieces of a long kubeconfig value, such as a token, that YAML wraps over several lines, so that each can be
- * masked. A piece is either alone on its line or followed by a backslash.
+ * Lists the lines of a long kubeconfig value, such as a token, that YAML has wrapped, so that each can be masked. Each
+ * piece is either alone on its line or followed by a backslash.
  */
 const listWrappedValueLines = (text: string): readonly string[] =>
   text.split('\n').flatMap((line) => {

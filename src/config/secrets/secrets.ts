@@ -134,9 +134,9 @@ export const listInputSecrets = (inputs: Inputs): readonly string[] => {
 };
 
 /**
- * Selects the secrets that are also masked where only a part of them is printed. A one-line kubeconfig and a webhook
- * URL are left out, because they contain public names that must stay readable. The credentials inside them are masked
- * as separate secrets.
+ * Selects the secrets whose fragments must be masked too, in case a message prints only part of one. A one-line
+ * kubeconfig and a webhook URL are left out, because they contain public names that must stay readable. The credentials
+ * inside them are masked separately.
  */
 export const selectSecretsForSubstringMasking = (secrets: readonly string[]): readonly string[] =>
   secrets.filter((secret) => !/^(?:\{|https?:\/\/)/.test(secret) && !isPlainKubeconfig(secret));

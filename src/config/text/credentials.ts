@@ -72,9 +72,8 @@ const TOKEN_CANDIDATE = /[!?#$&]?[A-Za-z0-9+/=_%.-]{12,}[!?#$&]?/g;
 const MIN_RANDOM_LENGTH = 12;
 const MIN_TRANSITIONS = 3;
 /**
- * Patterns that distinguish a random secret from a name. Each matches a change of character class, such as letter to
- * digit, that is rare in names. A string counts as random if it has one such change at least every `maxAverageGap`
- * characters on average.
+ * Patterns that tell a random secret from a name. Each matches a change of character class, such as letter to digit,
+ * that is rare in names. A random string has on average at least one change every `maxAverageGap` characters.
  */
 const CHARACTER_TRANSITIONS: readonly (readonly [transition: RegExp, maxAverageGap: number])[] = [
   // Matches a capital that does not start a word, or a change between letters and digits.

@@ -55,8 +55,8 @@ export const findPathVariableProblem = (path: string): string | null =>
     : null;
 
 /**
- * Builds the error for a missing file. If the file exists with the other YAML extension, the message suggests that
- * file. Otherwise it ends with `advice`.
+ * Builds the error for a missing file. It points out an unexpanded variable in the path, or suggests an existing file
+ * with the other YAML extension. Failing both, it ends with `advice`.
  */
 export const describeMissingFile = (
   path: string,

@@ -2,8 +2,8 @@
 const QUOTED_TEXT = /^(?:"([^"]*)"|'([^']*)'|`([^`]*)`|“([^“”]*)”|‘([^‘’]*)’)$/;
 
 /**
- * Removes quotes that enclose a whole input value. YAML keeps such quotes as text inside a block scalar, and so does
- * the result of a workflow expression. Removing them is safe, because no valid value is enclosed in quotes.
+ * Removes quotes that enclose a whole input value. They survive inside a YAML block scalar and in the result of a
+ * workflow expression. Removing them is safe, because no valid value is enclosed in quotes.
  */
 export const stripSurroundingQuotes = (text: string): string => {
   const match = QUOTED_TEXT.exec(text.trim());

@@ -52,7 +52,8 @@ export interface MapTree {
   readonly kind: 'map';
   readonly entries: readonly YamlMapEntry[];
   /**
-   * Set on a map that was expanded from a shorthand, if part of the shorthand was dropped. Holds the warning to show.
+   * A warning to show if this map was expanded from a shorthand and something was dropped, such as the `HEAD` in `HEAD
+   * /healthz`.
    */
   readonly warning?: string;
   readonly place: SourcePosition;

@@ -160,7 +160,8 @@ export const withProviderRequestCount = (
 };
 
 /**
- * Sets `readsTargetGroups` if any query has the target group placeholder, whose value must be looked up in the cluster.
+ * Sets `readsTargetGroups` if any query has the placeholder for an AWS load balancer target group, whose value must be
+ * looked up in the cluster.
  */
 export const withTargetGroupLookup = (spec: ProviderSpec, metrics: readonly ConfiguredMetric[]): ProviderSpec =>
   metrics.flatMap(listVendorQueries).some(({ text }) => hasTargetGroupPlaceholder(text))

@@ -67,8 +67,8 @@ export const readVendorSettings = (
     return result?.ok === true ? result.value : defaultValue;
   };
   const bucketMs = readDurationSetting('bucket', kind.bucketMs, kind.finestMs, MAX_BUCKET_MS);
-  // The `bucket` setting, which is the time span of one data point, must divide an hour evenly. Some metrics providers
-  // align buckets to the hour and others to the Unix epoch, and only then do both give the same boundaries.
+  // The `bucket` setting, the time span of one data point, must divide an hour evenly. Bucket boundaries are then the
+  // same whether a metrics provider aligns them to the hour or to the Unix epoch.
   if (bucketMs % kind.finestMs !== 0 || MS_PER_HOUR % bucketMs !== 0)
     report(
       `\`bucket\` must be a multiple of \`${formatDurationInput(kind.finestMs)}\` that divides an hour evenly, such as \`${formatDurationInput(kind.bucketMs)}\``,

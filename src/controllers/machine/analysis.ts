@@ -21,8 +21,8 @@ const isAtAnalysedStep = ({ followed, plan, step }: Rollout): boolean =>
 export const buildDueSampleRequest = (rollout: Rollout, now: Ms, isFinalSample = false): SampleRequest | null => {
   const { plan, step, steps, stage } = rollout;
   if (!isAtAnalysedStep(rollout) && !isFinalSample) return null;
-  // A query's time window never reaches back before the canary first got traffic. That time is counted across steps,
-  // because Flagger and Argo Rollouts may end a step before a full window has passed.
+  // A query's time window never starts before the canary first got traffic. It may span several steps, because Flagger
+  // and Argo Rollouts may end a step before a full window has passed.
   const trafficDurationMs = now - (steps.find(hasSplitTraffic)?.startedAt ?? now);
   const dueMetrics = rollout.metrics.filter(({ name, nextAt, sampledAt }) => {
     const spec = plan.metrics.find((metric) => metric.name === name);
@@ -41,8 +41,8 @@ export const buildDueSampleRequest = (rollout: Rollout, now: Ms, isFinalSample =
 };
 
 /**
- * Returns the reason to abort the release, or null if the action's own metrics and pod checks find no problem.
- * End-of-interval checks are skipped, because the controller decides when a step ends.
+ * Returns the reason to abort a Flagger or Argo Rollouts release, or null if this action's metrics and pod checks find
+ * no problem. Checks that are due at the end of a step are skipped, because the controller decides when a step ends.
  */
 export const findAbortReason = (rollout: Rollout, now: Ms): Reason | null => {
   if (!isAtAnalysedStep(rollout)) return null;

@@ -22,7 +22,8 @@ const ROLLOUT_PHASE_BY_CONTROLLER_PHASE: Readonly<Record<ExternalReleaseStatus['
   promoted: 'promoted',
   'rolled-back': 'rolled-back',
   superseded: 'rolled-back',
-  // A stuck release may recover, so the job that follows it decides when to report it as halted.
+  // A stuck release may still recover, so it counts as progressing here. The job that monitors it decides when to
+  // report it as halted.
   stuck: 'progressing',
 };
 
@@ -56,9 +57,9 @@ export const applyControllerStatus = (
 };
 
 /**
- * Chooses the reason to report for a release's outcome. If this action aborted the release, its own reason wins,
- * because Flagger and Argo Rollouts do not know it. A controller may also clear its reason while traffic shifts back,
- * so the one from the previous poll is kept in that case.
+ * Chooses the reason to report for the outcome of a Flagger or Argo Rollouts release. If this action aborted it, the
+ * action's reason wins, because the controller does not know it. If the controller clears its reason while traffic
+ * returns to stable, the previous poll's reason is kept.
  */
 const selectOutcomeReason = (
   previous: Rollout,

@@ -21,8 +21,8 @@ export const getAnalysisRunListRef = ({ ref, object }: ControllerSnapshot): List
   );
 
 /**
- * Converts a metric's result in an Argo AnalysisRun to a verdict. The metric only passes if it has a successful
- * measurement, because a terminated AnalysisRun reports Successful regardless of its measurements.
+ * Converts a metric's result in an Argo AnalysisRun to a verdict. Passing requires a successful measurement, because a
+ * terminated AnalysisRun reports Successful regardless of its measurements.
  */
 const toMetricResultVerdict = ({ phase, dryRun, successful }: UnknownRecord): ControllerCheck['verdict'] => {
   if (dryRun === true) return 'ignored';
@@ -32,8 +32,8 @@ const toMetricResultVerdict = ({ phase, dryRun, successful }: UnknownRecord): Co
 };
 
 /**
- * Parses a measurement such as `[0.98]` or `0.98`. Other values are not shown, because they may contain a server's
- * whole response.
+ * Parses an Argo AnalysisRun measurement such as `[0.98]` or `0.98`. Returns null for any other value, which is never
+ * shown because it may contain a server's whole response.
  */
 const parseMeasurementValue = (value: unknown): number | null => {
   const number = Number(/^\[?(-?[\d.]+(?:e[-+]?\d+)?)\]?$/.exec(asString(value) ?? '')?.[1]);

@@ -74,8 +74,8 @@ const createCommandRequestBuilder =
     const { object } = snapshot;
     if (command === 'resume') return buildResumeRequests(snapshot);
     const stableHash = variant.stableHash(object);
-    // Commands are refused once the promotion cannot be stopped. Argo Rollouts would clear `status.abort` while
-    // `promoteFull` is set, or for a revision within `rollbackWindow` (rollout/canary.go).
+    // `pause`, `promote` and `abort` are refused once Argo Rollouts can no longer be stopped from promoting. It would
+    // clear `status.abort` while `promoteFull` is set, or for a revision within `rollbackWindow` (rollout/canary.go).
     if (
       isTrueAtPointer(object, '/status/promoteFull') ||
       isWithinRollbackWindow(snapshot, stableHash) ||
@@ -143,8 +143,9 @@ const createRolloutReadinessCheck =
   };
 
 /**
- * Returns the names of the stable and canary Services. Ping and pong Services swap roles at each promotion, and an ALB
- * prefers them to the fixed pair (rollout/trafficrouting/service_helper.go).
+ * Returns the names of an Argo Rollout's stable and canary Services. With `pingPong`, two Services swap these roles at
+ * each promotion. An ALB uses them even if `stableService` and `canaryService` are set
+ * (rollout/trafficrouting/service_helper.go).
  */
 const getStableAndCanaryServices = (rollout: KubeObject): readonly string[] => {
   const readServiceNames = (base: string, ...keys: readonly string[]): readonly string[] =>

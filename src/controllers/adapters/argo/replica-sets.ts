@@ -55,7 +55,10 @@ const listOwnedReplicaSets = (snapshot: ControllerSnapshot): readonly KubeObject
 export const findReplicaSetByHash = (snapshot: ControllerSnapshot, hash: string): KubeObject | null =>
   listOwnedReplicaSets(snapshot).find((replicaSet) => getPodTemplateHash(replicaSet) === hash) ?? null;
 
-/** Within `rollbackWindow`, Argo Rollouts skips all steps and analyses, and clears `status.abort`. */
+/**
+ * Returns true if the current revision is within the Argo Rollout's `rollbackWindow`. Argo Rollouts then skips all
+ * steps and analyses, and clears `status.abort`.
+ */
 export const isWithinRollbackWindow = (snapshot: ControllerSnapshot, stableHash: string): boolean => {
   const current = findReplicaSetByHash(snapshot, getCurrentPodHash(snapshot.object));
   const stable = findReplicaSetByHash(snapshot, stableHash);
@@ -70,12 +73,14 @@ export const isWithinRollbackWindow = (snapshot: ControllerSnapshot, stableHash:
 };
 
 /**
- * Chooses the value of the pod template annotation that identifies a revision of an Argo Rollout. If a formerly stable
- * ReplicaSet has the same images, its value is reused, because Argo Rollouts only does a fast rollback to an identical
- * template.
+ * Chooses the value of the pod template annotation that identifies a revision of an Argo Rollout.
  *
- * A failed ReplicaSet's value must not be reused, because it would skip the analysis too. Argo Rollouts does not record
- * which ReplicaSets were stable, so each new value ends in the hash of the stable ReplicaSet that it replaces.
+ * If a formerly stable ReplicaSet has the same images, its value is reused, because Argo Rollouts only does a fast
+ * rollback to an identical template. A failed ReplicaSet's value is never reused, because that would skip the analysis
+ * too.
+ *
+ * Argo Rollouts does not record which ReplicaSets were stable. Each new value therefore ends in the hash of the stable
+ * ReplicaSet that it replaces.
  */
 export const chooseRevisionAnnotation = (
   snapshot: ControllerSnapshot,

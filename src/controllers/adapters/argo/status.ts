@@ -64,9 +64,8 @@ const countReadyReplicas = (replicaSet: KubeObject | null): number =>
   replicaSet === null ? 0 : parseDeployment(replicaSet).status.ready;
 
 /**
- * Returns the weight that an Argo Rollouts experiment step sends to pods of the canary version. It is 0 if
- * `status.canary.weights.additional` is empty, because that field lists an experiment's templates only while they get
- * traffic (rollout/trafficrouting.go).
+ * Returns the weight that an Argo Rollouts experiment step sends to pods of the canary version. It is 0 unless the
+ * experiment is getting traffic, which `status.canary.weights.additional` shows (rollout/trafficrouting.go).
  */
 const getExperimentCanaryWeight = (rollout: KubeObject): number => {
   if (asRecordArray(getValueAtPointer(rollout, '/status/canary/weights/additional')).length === 0) return 0;
@@ -79,8 +78,8 @@ const getExperimentCanaryWeight = (rollout: KubeObject): number => {
 };
 
 /**
- * The Rollout's status shows the desired weight. Routers that can verify it, such as an ALB, set `verified: false`
- * until it takes effect.
+ * Returns true if the router has not yet applied the weight in an Argo Rollout's status. Only routers that can verify
+ * weights, such as an ALB, report this, with `verified: false`.
  */
 const isWeightUnverified = (rollout: KubeObject): boolean =>
   getValueAtPointer(rollout, '/status/canary/weights/verified') === false;
@@ -161,7 +160,10 @@ const buildAbortedStatus = (
   return { ...base, phase: base.weight === 0 ? 'rolled-back' : 'returning', reason };
 };
 
-/** Until the controller has observed the latest spec, the `Healthy` phase may refer to an older pod template. */
+/**
+ * Returns true if Argo Rollouts has not yet observed the latest spec. The Rollout's `Healthy` phase may then refer to
+ * an older pod template.
+ */
 const isObservedGenerationStale = (snapshot: ControllerSnapshot): boolean => {
   const hasOwnTemplate = getArgoPodTemplateRef(snapshot) === snapshot.ref;
   const observedGeneration = getStringAtPointer(
@@ -184,9 +186,9 @@ const readStatusIgnoringPause = (
   const templateObject = getCachedObject(snapshot.cache, getArgoPodTemplateRef(snapshot));
   const canary = findReplicaSetByHash(snapshot, getCurrentPodHash(object));
   const stable = findReplicaSetByHash(snapshot, variant.stableHash(object));
-  // The Rollout's pod template has moved on to another revision. The followed revision counts as promoted only if the
-  // stable ReplicaSet has changed too. Matching images are not enough, because a release that changes only
-  // configuration has the same images as the old stable.
+  // The Rollout's pod template no longer matches this release. The release counts as promoted only if the stable
+  // ReplicaSet matches it and has changed since it began. A match alone is not enough, because a configuration-only
+  // release has the same images as the old stable.
   if (!hasRevisionTemplate(templateObject, revision)) {
     if (hasRevisionTemplate(stable, revision) && variant.stableHash(object) !== revision.baseline['replaces'])
       return { ...UNNOTICED_STATUS, phase: 'promoted', weight: null };

@@ -26,7 +26,7 @@ export const toWeightBasisPoints = (rollout: KubeObject, weight: number): BasisP
   return Math.min(ALL_TRAFFIC, Math.round((weight * ALL_TRAFFIC) / maxWeight));
 };
 
-/** A pause duration without a unit is in seconds. */
+/** Returns the duration of an Argo Rollouts pause step. A number without a unit is in seconds. */
 const getPauseDurationMs = ({ pause }: UnknownRecord): Ms =>
   parseGoDuration(String(asRecord(pause)['duration'] ?? '').replace(/^\d+$/, '$&s')) ?? 0;
 
@@ -34,8 +34,8 @@ export const isIndefinitePauseStep = ({ pause }: UnknownRecord): boolean =>
   isRecord(pause) && pause['duration'] == null;
 
 /**
- * Lists the indexes in an Argo Rollout's `steps` at which one of this action's reported steps begins: index 0, and each
- * `setWeight`.
+ * Lists the indexes in an Argo Rollout's `steps` at which a new traffic weight begins: index 0, and each `setWeight`.
+ * Reports show one step for each of them.
  */
 const listStepStartIndexes = (steps: readonly UnknownRecord[]): readonly number[] =>
   [...steps.keys()].filter((index) => index === 0 || steps[index]?.['setWeight'] !== undefined);

@@ -22,9 +22,9 @@ export const getFailedChecksThreshold = (canary: KubeObject): number =>
   asCount(getAnalysisSpec(canary)['threshold']) || 1;
 
 /**
- * Returns true if Flagger uses its `kubernetes` provider, which has no router. The provider may be set by the
- * controller's `-mesh-provider` flag, which the Canary does not show. That case is inferred if the status counts
- * iterations although the spec requests none.
+ * Returns true if Flagger uses its `kubernetes` provider, which has no router. Flagger's `-mesh-provider` flag can also
+ * select it, which the Canary does not show. That case is detected when the status counts iterations although the spec
+ * requests none.
  */
 const usesKubernetesProvider = (canary: KubeObject): boolean =>
   getStringAtPointer(canary, '/spec/provider') === 'kubernetes' ||
@@ -32,14 +32,17 @@ const usesKubernetesProvider = (canary: KubeObject): boolean =>
     getCountAtPointer(canary, '/status/iterations') > 0 &&
     getCountAtPointer(canary, '/status/canaryWeight') === 0);
 
-/** An iteration count above 0 means blue-green or an A/B test. Without a router, Flagger defaults to 10 iterations. */
+/**
+ * Returns the number of analysis iterations of a Flagger Canary. A count above 0 means blue-green or an A/B test.
+ * Without a router, Flagger defaults to 10.
+ */
 export const getIterationCount = (canary: KubeObject): number =>
   asCount(getAnalysisSpec(canary)['iterations']) || (usesKubernetesProvider(canary) ? 10 : 0);
 
 /**
- * Returns the canary's weight after Flagger's last blue-green iteration: all traffic with a router, and 0 without.
- * Returns null if it is unknown whether there is a router, because the Canary has no `spec.provider` and leaves that to
- * Flagger's command-line flag.
+ * Returns the canary's weight after Flagger's last blue-green iteration: 100% with a router, and 0 without. Returns
+ * null if the Canary has no `spec.provider`, because Flagger's command-line flag then decides whether there is a
+ * router.
  */
 export const getWeightAfterIterations = (canary: KubeObject): BasisPoints | null => {
   if (usesKubernetesProvider(canary)) return 0;
@@ -52,9 +55,11 @@ export const listWebhookNames = (canary: KubeObject, ...types: readonly string[]
     .map(({ name }) => toSanitizedLine(asString(name) ?? ''));
 
 /**
- * Lists the traffic weights of a Flagger analysis, in percent. If `stepWeight` is set, they are its multiples, and
- * otherwise the entries of `stepWeights`. The multiples end once they reach the maximum, so the last may exceed it.
- * That maximum is the last entry of `stepWeights`, or else `maxWeight`.
+ * Lists the traffic weights of a Flagger analysis, in percent. They are the multiples of `stepWeight` if it is set, and
+ * otherwise the entries of `stepWeights`.
+ *
+ * The last multiple is the first that reaches or exceeds the maximum. That maximum is the last entry of `stepWeights`,
+ * or else `maxWeight`.
  */
 const listStepWeights = (analysis: UnknownRecord): readonly number[] => {
   const stepWeights = asArray(analysis['stepWeights']).flatMap((weight) => asCount(weight) ?? []);

@@ -20,8 +20,8 @@ export const getWarningEventListRef = ({ ref, object }: ControllerSnapshot): Lis
 const GENERIC_ROLLBACK_EVENT = /^(?:Canary failed!|Rolling back \S+ failed checks threshold|Post-rollout hook)/;
 
 /**
- * Returns Flagger's latest warning Event since a time on the cluster's clock. Only Events explain a failure, but they
- * can be lost, so they are used for reporting only.
+ * Returns the text of Flagger's latest warning Event since the given time on the cluster's clock. Events are the only
+ * source for the cause of a failure. They can be lost, so they are used only in reports.
  */
 export const findLatestWarningSince = (snapshot: ControllerSnapshot, since: Ms): string | null => {
   const latestEvent = getCachedList(snapshot.cache, getWarningEventListRef(snapshot))

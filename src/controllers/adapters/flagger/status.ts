@@ -50,8 +50,8 @@ const getPromotionId = (snapshot: ControllerSnapshot): string =>
   ) ?? '';
 
 /**
- * Records the state of a Flagger Canary, so that a later poll can detect a new revision by comparison. The expected
- * spec hash cannot be computed outside Go.
+ * Records the state of a Flagger Canary, so that a later poll can detect a new revision by comparison. Flagger's spec
+ * hash cannot be predicted, because it can only be computed in Go.
  *
  * `turn` is the last update time of the Promoted condition, and `tick` is `status.lastTransitionTime`. While the phase
  * stays Failed, only `tick` keeps advancing.
@@ -90,9 +90,11 @@ const hasRevisionFailed = (
 };
 
 /**
- * Returns true if the pod template was reverted to the last promoted one, after which Flagger's phase still stays
- * Failed. A failed change to a tracked ConfigMap or Secret leaves the same hashes in the status. If Flagger tracks any,
- * a revert is therefore recognised by a write to the pod template after the failure.
+ * Returns true if the Deployment's pod template was reverted to the last one that Flagger promoted. The Canary's phase
+ * stays Failed after a revert.
+ *
+ * A failed change to a tracked ConfigMap or Secret leaves the same hashes in the status as a revert does. If Flagger
+ * tracks any, the pod template must therefore also have been written after the failure.
  */
 const isTemplateReverted = (
   snapshot: ControllerSnapshot,
@@ -113,8 +115,9 @@ const isTemplateReverted = (
 /**
  * Returns true if the target Deployment's pod spec differs from the primary's, so that Flagger may be about to start a
  * release. The `-primary` suffix that Flagger adds to ConfigMap, Secret and app names is ignored
- * (pkg/canary/deployment_controller.go). A webhook can also cause a difference, so the result is only a reason to wait,
- * and not proof of a change.
+ * (pkg/canary/deployment_controller.go).
+ *
+ * An admission webhook can also cause a difference, so the result is a reason to wait, not proof of a change.
  */
 export const mayHaveUndetectedChange = (snapshot: ControllerSnapshot): boolean => {
   const [target, primary] = [getTargetDeploymentRef(snapshot), getPrimaryDeploymentRef(snapshot)].map((ref) =>
@@ -131,7 +134,7 @@ const GATE_WEBHOOK_BY_PHASE: ReadonlyMap<string, string> = new Map([
   ['WaitingPromotion', 'confirm-promotion'],
 ]);
 
-/** True if a promotion has failed and the canary has all traffic. */
+/** Returns true if Flagger failed to promote a release, and left all traffic on the canary. */
 export const hasPromotionFailed = (snapshot: ControllerSnapshot): boolean =>
   getCanaryPhase(snapshot) === 'Failed' && getCountAtPointer(snapshot.object, '/status/canaryWeight') === 100;
 
@@ -146,7 +149,10 @@ const buildRolledBackStatus = (snapshot: ControllerSnapshot): ExternalReleaseSta
   return { ...UNNOTICED_STATUS, phase: 'rolled-back', reason: explainFlaggerRollback(snapshot, warning), checks };
 };
 
-/** With `skipAnalysis`, Flagger reports Succeeded before the primary has rolled out, so the primary is checked too. */
+/**
+ * Builds the status of a release that Flagger is promoting or has promoted. It also checks the primary Deployment,
+ * because with `skipAnalysis` Flagger reports Succeeded before the primary has rolled out.
+ */
 const buildPromotionStatus = (snapshot: ControllerSnapshot, hasNewerTemplate: boolean): ExternalReleaseStatus => {
   const primary = getCachedObject(snapshot.cache, getPrimaryDeploymentRef(snapshot));
   const base = {
@@ -176,7 +182,10 @@ export const describePendingGate = (snapshot: ControllerSnapshot): string | null
   return type === undefined ? null : `its ${type} webhook (${listWebhookNames(snapshot.object, type).join(', ')})`;
 };
 
-/** In the WaitingPromotion phase, `canaryWeight` is 0 although traffic stays at the last step's weight. */
+/**
+ * Returns the index of a Flagger Canary's current step, or -1 before the first. In the WaitingPromotion phase,
+ * `canaryWeight` is 0 although traffic stays at the last step's weight.
+ */
 const findActiveStepIndex = (snapshot: ControllerSnapshot): number => {
   const steps = buildFlaggerSteps(snapshot.object);
   if (getCanaryPhase(snapshot) === 'WaitingPromotion') return steps.length - 1;
