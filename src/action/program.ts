@@ -142,8 +142,8 @@ const finishInterruptedRollout = async (run: WorkflowStep): Promise<number> => {
   }
   const host = createCommandHost(run, reporting, spec, cluster.value, savedRun);
   const giveUpAt = systemClock.now() + POST_STEP_TIMEOUT_MS;
-  // A cancel signal does not end the post step's timeout early, because finishing the rollout is the cleanup that a
-  // cancelled job needs.
+  // Cancelling the job does not cut the post step short, because a cancelled job still needs its rollout to be
+  // finished.
   const finishResult = await Promise.race([
     finishInterruptedRun(host, createCommandAdapters(run, reporting, spec, cluster.value), savedRun, giveUpAt),
     systemClock.sleepUntil(giveUpAt, new AbortController().signal).then(() => ({ kind: 'timed-out' }) as const),

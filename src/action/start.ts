@@ -22,8 +22,8 @@ export interface ActionProcess {
 
 /**
  * True if the script is the action's post step. The main and post steps are one program, and only the script name
- * distinguishes them. A flag saved by the main step would not be safe: after an early cancel it would be missing, and
- * the post step would start a release.
+ * distinguishes them. A flag saved by the main step would be missing after an early cancel, so the post step would
+ * start a release.
  */
 const isPostStepScript = (script: string): boolean => basename(script) === 'post.js';
 

@@ -56,9 +56,9 @@ export const withActionInputs = (run: WorkflowStep): WorkflowStep => {
 };
 
 /**
- * Reads the configuration for the post step, which must finish the rollout even if later steps of the job removed the
- * manifest or changed the config file. If the configuration has become invalid, it is read as for `command: abort`,
- * which needs the same inputs as the post step.
+ * Reads the configuration for the post step. Later steps of the job may have removed the manifest or changed the config
+ * file. If the configuration has become invalid, it is read as for `command: abort`, so that the rollout can still be
+ * finished.
  */
 export const readConfigForPostStep = (run: Invocation): ConfigResult => {
   const config = loadConfiguration(run);

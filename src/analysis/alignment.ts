@@ -1,8 +1,8 @@
 // Aligns the request counts of canary and stable in time. Prometheus scrapes each target at a different moment, so
 // without alignment an incident that hits both versions would show in one of them first.
 //
-// A reading is one target's counts between two scrapes. Each reading of the version under test (the subject) is paired
-// with the counts of the other version (the reference) over the same time range.
+// A reading holds one scrape target's counts between two scrapes. Each reading of the version under test (the subject)
+// is paired with the other version's counts (the reference) over the same time range.
 
 import type { OpenReading } from '../model/metric.ts';
 import {
@@ -22,9 +22,9 @@ type ReadingCounts = Pick<ScrapeReading, 'requests' | 'failures' | 'counts'>;
 /** The counts of both versions over the same time range. */
 export interface ReadingPair extends Pick<OpenReading, 'step' | 'warmth' | 'to'> {
   readonly subject: ReadingCounts;
-  /** The reference version's counts. Null if it has no reading for this time range. */
+  /** The counts of the version that serves as the reference. Null if it has no scrape for this time range. */
   readonly reference: ReadingCounts | null;
-  /** The reference version's requests, extrapolated to all of its scrape targets. */
+  /** The request count of the version that serves as the reference, extrapolated to all of its scrape targets. */
   readonly referenceRequests: number;
   /** How long each scrape target of the version under test was counted, in milliseconds. */
   readonly msByPod: RouteCounts;
@@ -32,25 +32,24 @@ export interface ReadingPair extends Pick<OpenReading, 'step' | 'warmth' | 'to'>
 
 export interface AlignedReadings {
   /**
-   * The paired counts that are final, because every scrape target of the reference version has been scraped for their
-   * time range.
+   * The pairs of canary and stable counts that are final, because no further scrape is expected for their time range.
    */
   readonly settled: readonly ReadingPair[];
   /**
-   * The paired counts that include only those targets of the reference version that have been scraped so far. They let
-   * the analysis detect a bad version without waiting for the remaining targets.
+   * The pairs of canary and stable counts that still lack some scrape targets. They let the analysis detect a bad
+   * version without waiting for those targets.
    */
   readonly provisional: readonly ReadingPair[];
   readonly open: readonly OpenReading[];
-  /** The readings of the version under test that no scrape of the reference version covers yet. */
+  /** The scrape intervals of the version under test for which the other version has no counts yet. */
   readonly uncovered: readonly OpenReading[];
 }
 
 interface AlignmentOptions {
-  /** The recent readings of each version, oldest first. */
+  /** Each version's counts in its recent scrape intervals, oldest first. */
   readonly subject: readonly ScrapeReading[];
   readonly reference: readonly ScrapeReading[];
-  /** The number of scrape targets that the reference version has. */
+  /** The number of scrape targets of the reference version, which is usually stable. */
   readonly targets: number;
   readonly scrapeMs: Ms;
 }
@@ -61,7 +60,10 @@ const SIMULTANEOUS_SCRAPE_MS: Ms = 500;
  * The latest scrapes of any two live targets are at most this many scrape intervals apart: one interval, plus a margin.
  */
 export const MAX_SCRAPE_INTERVALS_APART = 1.25;
-/** A failure rate counts as changed if two readings of a target differ by this many standard errors. */
+/**
+ * A scrape target's failure rate counts as changed if it differs by this many standard errors between two scrape
+ * intervals.
+ */
 const RATE_CHANGE_STANDARD_ERRORS = 2;
 
 /** Rounds away floating-point error, so that prorated counts add up to whole numbers again. */
@@ -132,7 +134,7 @@ const prorateReading = (
   return { requests: share * reading.requests * timeFraction, failures, counts };
 };
 
-/** Returns the index of the first reading that ends after `at`. */
+/** Returns the index of the first scrape interval that ends after the time `at`. */
 const findFirstReadingAfter = (readings: readonly ScrapeReading[], at: Ms): number => {
   let [low, high] = [0, readings.length];
   while (low < high) {
@@ -168,8 +170,8 @@ const groupByScrapeTarget = (readings: readonly ScrapeReading[]): readonly (read
 const getLastScrapeTime = (readings: readonly ScrapeReading[]): Ms => readings.at(-1)?.to ?? 0;
 
 /**
- * Merges the paired counts that end in the same second of the same step, so that pods that are scraped together are
- * compared together.
+ * Merges the pairs of canary and stable counts that end in the same second of the same step. Pods that are scraped
+ * together are then compared together.
  */
 const mergeSimultaneousPairs = (pairs: readonly ReadingPair[]): readonly ReadingPair[] =>
   [...Map.groupBy(pairs, ({ step, warmth, to }) => `${step} ${warmth} ${Math.round(to / 1000)}`).values()].flatMap(
@@ -194,8 +196,8 @@ export const alignReadingsByTime = (
   const [subjectTargets, referenceTargets] = [groupByScrapeTarget(subject), groupByScrapeTarget(reference)];
   const pairings = open.map((reading) => {
     const { from, to, step, warmth } = reading;
-    // The reference counts are divided among the targets of the version under test, so that no reference request counts
-    // twice.
+    // The other version's counts are divided among the scrape targets of the version under test, so that no request
+    // counts twice.
     const isActiveTarget = (targetReadings: readonly ScrapeReading[]): boolean =>
       (targetReadings[0]?.from ?? to) < to &&
       getLastScrapeTime(targetReadings) > to - MAX_SCRAPE_INTERVALS_APART * scrapeMs;
@@ -211,8 +213,8 @@ export const alignReadingsByTime = (
       return parts.length === 0 ? null : sumReadingCounts(parts);
     };
     const sameRangeCounts = sumReferenceSince(from);
-    // For the first scrape of the version under test, the reference version's sample is enlarged by one earlier scrape
-    // interval. This is only done if the reference has no failures, which shows that it is not in an incident.
+    // The first scrape of the version under test is compared with one extra, earlier scrape interval of the other
+    // version. This is only done if the other version has no failures, which shows that it is not in an incident.
     const hasLeadIn =
       from <= (subject[0]?.from ?? 0) && sameRangeCounts?.failures.every((count) => count === 0) === true;
     const referenceCounts = hasLeadIn ? sumReferenceSince(from - scrapeMs) : sameRangeCounts;

@@ -1,6 +1,6 @@
-// The backstop is a simple second test next to the evidence score, which rolls back an obviously failing canary. It
-// uses only the counts of both versions during this rollout, so neither the estimated size of failure bursts nor the
-// tolerance can weaken it.
+// The backstop is a simple second test that rolls back an obviously failing canary, whatever the evidence score. It
+// uses only the request and failure counts of this rollout, so neither the estimated burst size nor the tolerance can
+// weaken it.
 
 import type { Evidence, EvidenceStart, RequestCounts, RiskDifference } from '../model/metric.ts';
 
@@ -10,12 +10,10 @@ import type { Evidence, EvidenceStart, RequestCounts, RiskDifference } from '../
  */
 const MIN_ERROR_RATE_DIFFERENCE = 0.1;
 /**
- * An obvious failure needs n × d² to reach this value, where n is the effective sample size and d is the difference
- * between the error rates.
- *
- * By Hoeffding's inequality, equal versions with independent failures reach it with a probability of at most exp(-10)
- * in one poll, even during an outage of both. One burst of five failures cannot reach it, because n is less than the
- * number of canary requests.
+ * An obvious failure needs n × d² to reach this value. Here n is the effective sample size, and d is the difference
+ * between the error rates. By Hoeffding's inequality, equal versions with independent failures reach it with a
+ * probability of at most exp(-10) per poll. That holds even during an outage of both. One burst of five failures cannot
+ * reach it, because n is less than the number of canary requests.
  */
 const MIN_HOEFFDING_STATISTIC = 5;
 
@@ -30,9 +28,8 @@ export const addRiskDifference = (
 });
 
 /**
- * Compares both versions' error rates over one time range, and gives the difference a Mantel-Haenszel weight. Comparing
- * the totals of the whole rollout instead would blame the canary for an outage of both versions that came while the
- * canary had most of the traffic.
+ * Compares both versions' error rates over one time range, and gives the difference a Mantel-Haenszel weight. Totals
+ * over the whole rollout would blame the canary for any shared outage during which it had most of the traffic.
  */
 export const compareErrorRates = (subject: RequestCounts, reference: RequestCounts): RiskDifference => {
   if (subject.requests === 0 || reference.requests === 0) return NO_DIFFERENCE;
@@ -47,8 +44,8 @@ export const compareErrorRateWithLimit = ({ requests, failures }: RequestCounts,
 });
 
 /**
- * Returns the latest step since which the canary's error rate has been obviously higher than stable's, or null. An
- * error rate at or below the user's `floor` never counts.
+ * Returns the latest step from which on the canary's error rate is obviously higher than stable's, or null if there is
+ * none. An error rate at or below the user's `floor` never counts.
  */
 export const findObviousFailure = ({ starts }: Evidence, floor: number | null): EvidenceStart | null =>
   starts.findLast(({ difference: { weight, sum } = NO_DIFFERENCE, subject }) => {

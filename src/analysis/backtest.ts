@@ -104,7 +104,8 @@ const replayTrial = (
     const failing = history.filter((_, index) => verdicts[index]?.kind === 'failed');
     for (const { spec } of failing) failedMetrics.add(spec.name);
     if (failing.some(({ spec }) => !spec.dryRun)) return { rolledBack: true, held, failedMetrics: [...failedMetrics] };
-    // Suspicious evidence only holds the weight at the end of a step, so earlier holds are not counted.
+    // A suspect metric delays the rollout only at the end of a step, so a `held` verdict earlier in the step is not
+    // counted.
     const isStepEnd = cell + 1 === to || findStepAtTime(plan, (cell + 1 - from) * plan.sampleMs) !== step;
     held ||= isStepEnd && verdicts.some(({ kind }, index) => kind === 'held' && history[index]?.spec.dryRun === false);
   }
@@ -132,8 +133,8 @@ const canReachHoldThreshold = (
 };
 
 /**
- * Adds one time slot to the pending counts, so that the pod that plays the canary and the other pods are counted over
- * the same time.
+ * Adds one time slot of history to the backtest's pending counts. The pod that plays the canary and the other pods are
+ * thereby counted over the same time.
  */
 const addTimeSlotCounts = (
   before: ReplayStream,
@@ -217,8 +218,8 @@ interface FalsePositives {
 }
 
 /**
- * Tries each remedy for the backtest's false positives on its own: a higher rollback threshold, a `floor`, or a larger
- * dispersion factor (phi). Returns the mildest setting of each that is sufficient.
+ * Finds settings that reduce the backtest's false positives enough: a higher rollback threshold, a `floor`, or a larger
+ * dispersion factor (phi). Each is tried on its own, and its mildest sufficient value is returned.
  *
  * Only the simulated releases that were rolled back are replayed, because no remedy can push another release's score
  * over the threshold. For phi, this holds because a power mean falls with its exponent.
@@ -320,8 +321,8 @@ interface HistoryGrid {
   readonly pods: readonly string[];
   readonly cells: number;
   /**
-   * Each metric's counts by time slot. An error metric has one entry, and a latency metric has one for each histogram
-   * bound. The metrics are in the same order as in the backtest's input.
+   * Each metric's counts by time slot, in the order of the backtest's input. An error metric has one entry, and a
+   * latency metric has one for each histogram bound.
    */
   readonly metrics: readonly (readonly StreamGrid[])[];
 }

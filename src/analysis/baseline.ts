@@ -26,10 +26,10 @@ export const isBaselineStep = ({ plan, phase, traffic }: Rollout): boolean =>
   plan.target.selectors !== undefined && phase === 'progressing' && traffic.wanted.canary === 0;
 
 /**
- * True if a version has no users in a blue-green switch of the Service's selector, and so must not be counted. Before
- * the switch that is the canary, which only gets probes and smoke tests. After the switch it is stable, whose series
- * then disappear if Prometheus scrapes through the Service, or hold the canary's data if they are selected by Service
- * name.
+ * True if a version has no users during a blue-green switch of the Service's selector, and so must not be counted.
+ * Before the switch that is the canary, which only gets probes and smoke tests. After the switch it is stable. Stable's
+ * series then disappear if Prometheus scrapes through the Service, or hold the canary's data if they are selected by
+ * Service name.
  */
 export const isVersionWithoutUsers = (rollout: Rollout, spec: MetricSpec, version: VersionRole): boolean =>
   usesStableBaseline(rollout, spec) &&

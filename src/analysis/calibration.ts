@@ -21,16 +21,18 @@ import {
 const INFORMATIVE_BOUNDS = { minShare: 1e-4, maxShare: 0.25, count: 6 } as const;
 
 /**
- * Stable's metric history counts as complete at this length: the 15 minutes that are queried, minus one scrape interval
- * of up to a minute at each end.
+ * Stable's metric history counts as complete at this length. It is the 15 minutes that are queried, minus a scrape
+ * interval of up to a minute at each end.
  */
 const MIN_FULL_HISTORY_MS: Ms = 13 * 60_000;
 
 /**
- * Calibrates a metric's analysis from stable's history, before the canary's first request. `canaryPods` is the pod
- * count of the first step. `current` is a sample of stable's counters, used if the history yields no latency bound.
- * With a short history, the burst size is learned during the rollout. A latency metric without any bound is not
- * analysed.
+ * Estimates a metric's tolerance, burst size and latency bounds from stable's history, before the canary's first
+ * request. With a short history, the burst size is learned during the rollout. A latency metric without any bound is
+ * not analysed.
+ *
+ * `canaryPods` is the pod count of the first step. `current` is a sample of stable's counters, used if the history
+ * yields no latency bound.
  */
 export const calibrateMetric = (
   metric: CountedSpec | LatencySpec,
@@ -59,17 +61,16 @@ export const calibrateMetric = (
 };
 
 /**
- * With sticky sessions, the estimated size of a failure burst is multiplied by this factor. A session lasts longer than
- * the longest time block that the estimate uses, so one block holds only part of a client's failures.
+ * With sticky sessions, the estimated size of a failure burst is multiplied by this factor. A session outlasts the
+ * longest time window of the estimate, so one window holds only part of a client's failures.
  */
 const STICKY_SESSION_MARGIN = 2;
 
 /**
- * Estimates the dispersion factor (phi) for sticky sessions, where all failures of one client hit one version.
- *
- * In stable's history, such a client's failures were spread over the pods. Comparing pods would miss them, so the
- * variation over time is used too. The estimate that is learned during the rollout compares pods as well, so with a
- * short history phi is at least `MAX_ASSUMED_BURST_SIZE`.
+ * Estimates the dispersion factor (phi) for sticky sessions, where all failures of one client hit one version. In
+ * stable's history, one client's failures were spread over the pods. Comparing pods would miss them, so the variation
+ * over time is used too. With a short history phi is at least `MAX_ASSUMED_BURST_SIZE`, because the estimate that is
+ * learned during the rollout also compares pods.
  */
 const estimateStickyDispersion = (
   phi: number,
@@ -135,8 +136,8 @@ const selectLatencyBounds = (
  */
 const RECENT_HISTORY_MS: Ms = 2 * 60_000;
 /**
- * The number of recent requests that is needed to conclude that stable is fast again. If half of all requests still
- * exceed the latency bound, this many appear fast by chance less than once in 100,000 times.
+ * The number of recent requests that is needed to conclude that stable is fast again. If half of all requests are still
+ * slow, a sample of this size looks fast less than once in 100,000 times.
  */
 const MIN_RECENT_REQUESTS = 30;
 

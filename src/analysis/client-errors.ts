@@ -1,6 +1,6 @@
-// Detects a version that returns 3xx or 4xx where stable succeeds. A bot with a sticky session on the canary looks the
-// same at first, so more client errors alone are not enough. A bad version also loses successes, and its errors grow
-// with the weight. A bot only adds requests, at its own rate.
+// Detects a version that returns 3xx or 4xx where stable succeeds. More client errors alone are not enough, because a
+// bot with a sticky session on the canary also causes them. A bad version also loses successful requests, and its
+// errors grow with the weight. A bot only adds requests, at its own rate.
 
 import type { StepResponses } from '../model/metric.ts';
 import {
@@ -31,9 +31,9 @@ interface ErrorSelection {
 }
 
 /**
- * Limits for concluding that the canary has lost successful requests. Its successes must be at most `part` of the
- * expected number. They must also be significantly below `routed` times that number, in case only this share of its
- * traffic reached it.
+ * Limits for concluding that the canary has lost successful requests. Its successes must be at most `part` times the
+ * expected number. They must also be significantly below `routed` times that number, because the router may have sent
+ * it less traffic than its weight.
  */
 const LOST_SUCCESS_LIMITS = { all: { part: 0.1, routed: 0.4 }, route: { part: 0.25, routed: 0.7 } } as const;
 /** The log-likelihood ratios needed to conclude that successes are missing, or that errors grow with the weight. */
@@ -43,7 +43,10 @@ const MIN_LOG_ODDS = { lost: Math.log(100), followsWeight: Math.log(10), newStat
  * version then needs this additional log-likelihood ratio.
  */
 const EXTRA_TRAFFIC_LOG_ODDS = Math.log(100);
-/** The number of client errors that a step is expected to have by chance if stable had none. */
+/**
+ * The number of 3xx and 4xx responses that the canary is expected to return by chance in one step, even if stable
+ * returns none.
+ */
 const STRAY_ERRORS_PER_STEP = 0.1;
 const MIN_CLIENT_ERRORS = 5;
 /** The canary may have this multiple of stable's client error rate. */
@@ -110,7 +113,7 @@ interface StepErrors {
   readonly errors: number;
   /** The client errors that the canary would have at stable's rate. */
   readonly expected: number;
-  /** The canary's requests other than the selected client errors. */
+  /** The number of canary requests, not counting the client errors under test. */
   readonly users: number;
   readonly ms: number;
 }
@@ -131,8 +134,8 @@ const countStepErrors = ({ canary, stable, msByPod }: StepResponses, selection: 
 };
 
 /**
- * Measures how badly a bot would explain the canary's client errors in each step. The assumed bot starts during step
- * `start`, and sends at a constant rate until some time in the last step.
+ * Measures how poorly a bot explains the canary's client errors, as a log-likelihood ratio. The assumed bot starts
+ * during step `start`, and sends at a constant rate until some time in the last step.
  */
 const computeBotHypothesisMisfit = (stepErrors: readonly StepErrors[], start: number): number => {
   const estimateBotRate = (from: number, to: number): number => {
@@ -200,7 +203,7 @@ const hasRequestsBeyondWeight = (steps: readonly StepResponses[], errors: number
 };
 
 /**
- * True if the canary returned a status that stable never returns in at least three steps, while its traffic grew
+ * True if, in at least three steps, the canary returned a status that stable never returns, while its traffic grew
  * eightfold. In a router's counters, this is the only sign of one broken low-traffic route. A bot would have to start
  * at just the right time and rate to look the same.
  */

@@ -4,9 +4,9 @@ import { computeFailureRatio } from './evidence.ts';
 import { formatFailureRates } from './verdict-text.ts';
 
 /**
- * The requests of an A/B test's cohort are evaluated in blocks of this size, so that an hour of successes cannot hide
- * failures in the last minute. Even at a normal error rate of 20%, half of a block fails by chance only twice in a
- * million times.
+ * An A/B test's cohort is analysed in batches of this many requests, so that an hour of successes cannot hide failures
+ * in the last minute. Even at a normal error rate of 20%, half of a batch fails by chance only twice in a million
+ * times.
  */
 const REQUESTS_PER_BLOCK = 50;
 

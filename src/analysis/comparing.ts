@@ -13,7 +13,7 @@ import { getOtherVersion, getVersionUnderTest, NO_REQUEST_COUNTS } from './metri
 import { addStepResponses } from './responses.ts';
 import { buildEvidenceSettings, type EvidenceSpec, getMetricCalibration } from './verdict.ts';
 
-// Pairs the readings of both versions by time, and adds them to the evidence.
+// Pairs the scraped counts of canary and stable by time, and adds them to the evidence.
 
 const NO_RECENT_READINGS: RecentReadings = {
   readings: { stable: [], canary: [] },
@@ -22,12 +22,12 @@ const NO_RECENT_READINGS: RecentReadings = {
   settled: null,
 };
 
-/** Returns how long recent readings are kept for time alignment. */
+/** Returns how long recent scrapes are kept, so that the counts of canary and stable can be aligned in time. */
 const getReadingRetentionMs = ({ plan }: Rollout): Ms => Math.max(45_000, 4 * plan.timings.counterMs);
 
 /**
- * Returns the metric state without its provisional evidence, which was computed before all of the reference version's
- * pods had been scraped.
+ * Returns the metric state without its provisional evidence, which was computed before all pods of the other version
+ * had been scraped.
  */
 export const withoutProvisionalEvidence = (metric: MetricState): MetricState =>
   metric.recent?.settled == null
@@ -36,8 +36,8 @@ export const withoutProvisionalEvidence = (metric: MetricState): MetricState =>
 
 /**
  * Prepares a metric's state for saving, by dropping the recent scrapes that are kept for time alignment. Evidence from
- * incomplete scrapes becomes final. Counts that still wait for a scrape of the reference version are saved as pending,
- * and compared with that version's next requests.
+ * incomplete scrapes becomes final. Counts that still wait for a scrape of the other version are saved as pending, and
+ * compared with that version's next requests.
  */
 export const withoutRecentReadings = ({ recent, ...metric }: MetricState): MetricState => {
   const { uncovered = [] } = recent ?? {};
@@ -47,7 +47,7 @@ export const withoutRecentReadings = ({ recent, ...metric }: MetricState): Metri
 };
 
 export interface ScrapedReadings {
-  /** The readings that qualify for analysis. */
+  /** The counts of each scrape interval that qualifies for analysis. */
   readonly readings: readonly ScrapeReading[];
   readonly targets: number;
 }
@@ -101,8 +101,8 @@ export const compareVersionReadings = (
 };
 
 /**
- * Wraps readings without aligning them by time. Used for a cohort, during a rollback, and when one version is planned
- * to get no traffic.
+ * Lists both versions' scraped counts without aligning them in time. Used for an A/B test's cohort, during a rollback,
+ * and when one version is planned to get no traffic.
  */
 const toUnpairedReadings = (
   open: readonly OpenReading[],
@@ -192,7 +192,8 @@ const addPendingCounts = (stream: EvidenceStream, version: VersionRole, counts: 
 const RETURN_STEPS = 2;
 
 /**
- * Adds the pending request and failure counts to the evidence, once the reference version has had at least one request.
+ * Adds the pending request and failure counts to the evidence. This waits until the other version has had a request,
+ * unless the plan sends it no traffic.
  */
 const movePendingIntoEvidence = (
   rollout: Rollout,
@@ -242,8 +243,8 @@ const carryOverExcessFailures = (pending: RequestCounts | null): RequestCounts |
     : null;
 
 /**
- * True if the plan sends no traffic to the reference version. This is never inferred from request counts, because they
- * arrive late.
+ * True if the plan sends all traffic to the version under test, and none to the other version. This is never inferred
+ * from request counts, because they arrive late.
  */
 const isReferenceWithoutTraffic = ({ traffic, plan }: Rollout, subject: VersionRole): boolean =>
   plan.abilities.unit === 'requests' && traffic.wanted.canary === (subject === 'canary' ? ALL_TRAFFIC : 0);
@@ -264,8 +265,8 @@ export const getEvidenceStepIndex = (rollout: Rollout, subject: VersionRole): nu
 // pod, so the warm-up applies to the whole version, and restarts whenever it gets more ready pods.
 
 /**
- * How long new pods need to warm up. Once `started` has passed, only a severe slowdown can fail the analysis. Once
- * `warm` has passed, any relevant slowdown can.
+ * How long new pods need to warm up. After `started` milliseconds, a severe slowdown can fail the analysis. After
+ * `warm` milliseconds, any relevant slowdown can.
  */
 const WARM_UP_MS = { started: 30_000, warm: 120_000 } as const;
 /** Each pod also needs this many requests to warm up, however long they take to arrive. */
@@ -276,7 +277,7 @@ const classifyPodWarmth = ({ since, pods, requests }: WarmUp, { from }: ScrapeRe
   return from - since < WARM_UP_MS.warm ? 'started' : 'warm';
 };
 
-/** Labels each new reading of the version under test with its step and with how warm the pods were. */
+/** Labels each new scrape of the version under test with its step, and with how far the pods had warmed up. */
 const trackPodWarmUp = (
   rollout: Rollout,
   before: WarmUp | undefined,

@@ -110,8 +110,8 @@ const NO_REQUESTS = { arm: 'canary', kind: 'counters', requests: [], failures: [
 const NOT_SCRAPED = { readings: [], targets: 0, dropped: [] } as const;
 
 /**
- * Returns the time from which scrapes are analysed. That includes a scrape that was stored just before the current step
- * began, but only fetched afterwards. It excludes the steps at weight 0, whose requests are mirrored or come from an
+ * Returns the time from which scrapes are analysed. A scrape that was stored just before the current step began, but
+ * fetched afterwards, is included. Steps at weight 0 are excluded, because their requests are mirrored or come from an
  * A/B test's cohort.
  */
 const getAnalysisStartTime = (rollout: Rollout, since: Ms): Ms => {
@@ -211,8 +211,8 @@ const learnBurstSize = (
 
 /**
  * Describes the problem if a metric's series keep decreasing, and so are not counters. Returns null if stable had a
- * metric history, because the pre-flight checks have then already rejected or allowed the series. The check also stops
- * at promotion, because a sum over stable's pods drops each time a pod is replaced.
+ * metric history, because the pre-flight checks have then already checked the series. Also returns null from the
+ * promotion on, because a sum over stable's pods drops whenever a pod is replaced.
  */
 const describeFallingCounters = (
   { phase, plan }: Rollout,
@@ -292,9 +292,9 @@ const mergeFailuresByPod = (
 };
 
 /**
- * Returns the time from which requests are counted. A resumed rollout never starts before its last sample, so that no
- * request is counted twice. If the step's weight is still in place, it continues exactly from that sample, so that no
- * request is skipped, whichever stage it resumes in.
+ * Returns the time from which requests are counted. A resumed rollout never counts from before its last sample, so that
+ * no request is counted twice. If the step's weight is still in place, counting continues exactly at that sample, so
+ * that no request is skipped.
  */
 const getCountingStartTime = (rollout: Rollout, { cursors, sampledAt }: MetricState): Ms => {
   const isResumed = Object.keys(cursors).length === 0 && sampledAt !== null;
@@ -325,8 +325,8 @@ const computeMeanCoveredMs = (verifiedReadings: readonly ScrapeReading[], pods: 
 
 /**
  * Adds the pending requests to the canary's observed traffic share, which needs both versions counted over the same
- * time. If one version's counts have a gap, the requests stay pending until the gap closes, or are discarded if it
- * never will.
+ * time. While one version's counts have a gap, the requests stay pending. They are discarded if the gap can never be
+ * filled.
  */
 const updateObservedTrafficShare = (metric: MetricState, gaps: readonly CountingGap[]): MetricState => {
   const { share, shareScrapes, shareMs, unshared } = metric;
@@ -369,8 +369,8 @@ const recordRequestsForTrafficShare = (
 
 /**
  * Returns the time from which counts are analysed, for a metrics provider that reports in time buckets. This is not the
- * start of the current step, because the provider's counts can arrive several steps late. A bucket is skipped entirely
- * if it may contain mirrored requests, requests of an A/B test's cohort, or requests to stable's old version.
+ * start of the current step, because the provider's counts can arrive several steps late. A bucket is skipped if it may
+ * contain mirrored requests, an A/B test's requests, or requests to stable's old version.
  */
 export const getDelayedProviderEvidenceStart = (rollout: Rollout, provider: TimeBuckets): Ms => {
   const { steps, stage } = rollout;
@@ -401,7 +401,8 @@ const buildDelayedProviderOptions = (
   };
 };
 
-// Most services have too little traffic to reach `min-requests` in their first steps.
+// The following functions handle low traffic. Most services have too little of it to reach `min-requests` in their
+// first steps.
 
 /**
  * A step only waits for `min-requests` if it expects this multiple of them. A step that expects exactly `min-requests`
@@ -437,7 +438,7 @@ export const isLowTrafficStep = (rollout: Rollout, metric: MetricState): boolean
 /** True if the canary may plausibly have had no request yet. Its series only appears with the first request. */
 const mayCanaryHaveNoRequests = (rollout: Rollout, metric: MetricState): boolean => {
   if (metric.total.canary.requests > 0) return false;
-  // After a selector switch, a separate check limits how long the canary may go without requests.
+  // With `route: selector`, a separate check limits how long the canary may go without requests.
   if (rollout.plan.target.selectors !== undefined) return true;
   if (!isLowTrafficStep(rollout, metric)) return false;
   const weightedMs = rollout.steps.reduce((sum, { weight, heldMs }) => sum + (weight * heldMs) / ALL_TRAFFIC, 0);

@@ -39,7 +39,7 @@ export interface PollCounts {
   readonly cursors: Cursors;
   readonly doubts: readonly SuspectedCounterReset[];
   readonly lives: MetricState['lives'];
-  /** The new readings, oldest first. `analysed` is the subset that qualifies for analysis. */
+  /** The counts of each new scrape interval, oldest first. `analysed` is the subset that qualifies for analysis. */
   readonly readings: readonly ScrapeReading[];
   readonly analysed: readonly ScrapeReading[];
   /** The routes that are counted under their own name. */
@@ -65,11 +65,14 @@ export interface CountingOptions {
   readonly arm: VersionRole;
   /** The latency bounds to count slow requests at. A null entry counts failed requests instead. */
   readonly bounds: readonly (number | null)[];
-  /** The time at which the step's totals start. A series that was not read before is also counted from here. */
+  /**
+   * The time from which the step's requests are counted. A series that was not read before is also counted from this
+   * time.
+   */
   readonly since: Ms;
   /**
-   * The time from which requests count towards the current step, for a metrics provider with time buckets. For such a
-   * provider, `since` only excludes the data that does not belong to this rollout.
+   * The time from which requests count towards the current step, for a metrics provider that reports in time buckets.
+   * `since` then only excludes the data that does not belong to this rollout.
    */
   readonly stepSince?: Ms;
   readonly scrapeMs: Ms;
@@ -80,7 +83,10 @@ export interface CountingOptions {
   readonly firstSince?: Ms | undefined;
   /** Only scrapes after this time are analysed. Defaults to `since`. */
   readonly analysedSince?: Ms;
-  /** The preset's signal settings. Unset if the metric does not come from a preset. */
+  /**
+   * The preset's settings for the checks beyond the error rate, such as its route and status labels. Unset if the
+   * metric does not come from a preset.
+   */
   readonly signals?: Signals | undefined;
   /** The requests that the action's own smoke tests sent. */
   readonly checks?: SmokeTestRequests | undefined;
@@ -92,8 +98,8 @@ export interface CountingOptions {
 }
 
 /**
- * Turns one version's raw counter samples into readings. Each request is counted once, and only if it belongs to this
- * rollout. See docs/concepts/canary-analysis.md.
+ * Turns one version's raw counter samples into request and failure counts for each scrape interval. Each request is
+ * counted once, and only if it belongs to this rollout. See docs/concepts/canary-analysis.md.
  */
 export const countVersionRequests = (
   metric: MetricState,
@@ -120,8 +126,8 @@ export const countVersionRequests = (
   const { readings, cursors } = withoutProbeRequests(userTraffic.readings, userTraffic.cursors, options);
   const totalCounts = sumReadings(readings);
   const scrapes = listLatestScrapeTimes(groups[0]?.series ?? [], options);
-  // The canary's pods were created by this rollout, so failures before their first scrape also count as failed user
-  // requests. They are left out if they may be generated requests from `load`.
+  // Failures before a pod's first scrape count as failed user requests, because this rollout created the pod. They are
+  // left out if they may come from the `load` input's generated requests.
   const [started = 0, failed = 0] = extracted.sides.map((group) => group.started);
   const firstScrapeCounts = { requests: started, failures: sample.kind === 'counters' ? failed : 0 };
   return {
@@ -164,7 +170,10 @@ export const forgetDeletedSeries = (cursors: Cursors, sample: Sample, ends: Read
   return remaining;
 };
 
-/** Sums the requests and failures of several readings. For a latency metric, `stream` is the index of the bound. */
+/**
+ * Sums the requests and failures of several scrape intervals. For a latency metric, `stream` is the index of the
+ * histogram bound.
+ */
 export const sumReadings = (
   readings: readonly Pick<ScrapeReading, 'requests' | 'failures'>[],
   stream = 0,
@@ -199,9 +208,9 @@ const classifyCounterDecreases = (
 };
 
 /**
- * Returns the last scrape time of each live pod, leaving out deleted pods whose series the metrics provider still
- * returns. Names cannot tell them apart: pods of a recent release of the same version have the same pod template hash,
- * and so the canary's name prefix.
+ * Returns the last scrape time of each live pod. Deleted pods, whose series the metrics provider still returns, are
+ * recognised by their old scrapes. Pod names cannot be used, because a recent release of the same version has the same
+ * pod template hash.
  */
 const listLatestScrapeTimes = (
   series: readonly Series[],
@@ -251,8 +260,8 @@ const shouldAnalyseReading = (reading: ScrapeReading, cursors: Cursors, options:
   !isInIgnoreFirstPeriod(reading, cursors, options) && !mayReadingIncludeOldVersion(reading, cursors, options);
 
 /**
- * Counts the canary pods that were scraped more than once. Counting ready pods would be too high, because a pod that
- * starts for the next step is ready before its metrics can show a failure.
+ * Counts the canary pods that were scraped more than once. The number of ready pods would be too high, because a new
+ * pod is ready before its metrics can show a failure.
  */
 export const countObservedCanaryPods = ({ cursors }: MetricState): number => {
   const listCursorTimes = (scope: string): readonly Ms[] =>
@@ -322,8 +331,8 @@ const trackUnexplainedCounterDrops = (
 };
 
 /**
- * After a counter reset, records the pod's current container instance as the source of its counters. The same is done
- * after any other drop, if no instance was recorded for the pod yet.
+ * After a counter reset, records which container instance the pod's counters now come from. The same is done after an
+ * unexplained decrease, if no instance was recorded for the pod yet.
  */
 const recordContainerInstanceAfterReset = (
   metric: MetricState,
@@ -360,8 +369,8 @@ export const recordObservedContainerInstances = (
   return { ...metric, lives: { ...metric.lives, ...Object.fromEntries(newLives) } };
 };
 
-// The following functions merge the increments of single series into one reading per target and scrape, with counts by
-// route and status.
+// The following functions merge the increments of single series into one set of counts per target and scrape, by route
+// and status.
 
 type CounterSample = Extract<Sample, { kind: 'counters' | 'buckets' }>;
 
@@ -469,8 +478,8 @@ const groupBucketIncrements = (increments: readonly Increment[]): ReadonlyMap<st
 };
 
 /**
- * Builds one reading per target and scrape. `extracted` holds the increments of each series group, in the order of
- * `groupSeriesByRole`. A scrape with only probe requests gives a reading without requests.
+ * Merges counter increments into one set of counts per target and scrape. `extracted` holds the increments of each
+ * series group, in the order of `groupSeriesByRole`. A scrape with only probe requests is kept, with zero requests.
  */
 const toReadings = (
   sample: CounterSample,
@@ -497,8 +506,8 @@ const toReadings = (
         failures: options.bounds.map(() => 0),
         counts: {},
       };
-      // A series that has just appeared has no earlier scrape of its own, so the reading starts at the latest start
-      // among the target's series.
+      // A series that has just appeared has no earlier scrape, so the scrape interval starts at the latest start among
+      // the target's series.
       draft.from = Math.max(draft.from, from);
       drafts.set(buildScrapeKey(increment), draft);
       const labels = labelsById.get(id) ?? readRouteAndStatus(id, options.signals, namedRoutes);
@@ -541,8 +550,8 @@ export const findStableUpdateWindow = (rollout: Rollout, arm: VersionRole): Stab
   const { committedAt, stage, plan } = rollout;
   if (arm !== 'stable' || committedAt === null || getVersionUnderTest(rollout) !== 'stable') return null;
   if (hasStageFlag(stage, 'awaitsUserDeploy')) return { from: committedAt, to: Number.POSITIVE_INFINITY };
-  // Only the first stage after stable's update can see the old version's requests. That is `return-some`, which lasts
-  // two scrapes. Without a router that stage does not exist, so the current stage is taken to be the first.
+  // Only the first stage after stable's update can see the old version's requests. That is normally `return-some`,
+  // which lasts two scrapes. Without a router that stage does not exist, so the current stage counts as the first.
   const isFirstStageAfterUpdate =
     hasStageFlag(stage, 'isFirstTrafficReturn') || !plan.abilities.allTraffic || plan.target.selectors !== undefined;
   return isFirstStageAfterUpdate ? { from: committedAt, to: stage.since } : null;

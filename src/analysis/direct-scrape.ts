@@ -20,9 +20,8 @@ export const getDirectScrapeInterval = ({ phase, metrics }: Rollout, isWeightNew
     : DIRECT_SCRAPE_INTERVAL_MS;
 
 /**
- * Counts how many scrapes of each pod the readings amount to. If the action scrapes the pods directly, each reading
- * counts only as a fraction of the metrics provider's interval, `scrapeMs`. Counting it as a whole scrape would make a
- * version look drained after one quiet second.
+ * Counts the scrapes of each pod. If the action scrapes the pods directly, each scrape counts only as its fraction of
+ * the metrics provider's interval, `scrapeMs`. Otherwise a version would look drained after one quiet second.
  */
 export const countScrapesPerPod = (readings: readonly ScrapeReading[], scrapeMs: Ms | null): readonly number[] =>
   [...Map.groupBy(readings, ({ pod }) => pod ?? '').values()].map((podReadings) => {

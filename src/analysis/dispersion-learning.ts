@@ -21,16 +21,16 @@ export const applyLatestDispersionEstimate = (stream: EvidenceStream, calibratio
  */
 const MIN_SEVERE_FAILURE_RATIO = 0.1;
 /**
- * To count as severe, a failure ratio must also be this multiple of stable's. The multiple is low because up to a
- * quarter of stable's requests may exceed a latency bound, and then even a canary that is always slow reaches only four
- * times stable's ratio.
+ * To count as severe, a failure ratio must also be at least this multiple of stable's. The multiple is low because up
+ * to a quarter of stable's requests may exceed a latency bound. Even a canary that is always slow then reaches only
+ * four times stable's ratio.
  */
 const MIN_SEVERE_RATE_MULTIPLE = 3;
 
 /**
- * Until the size of failure bursts is known, an assumed size weakens the evidence. This returns the evidence without
- * that allowance if the failure ratio is severe, at three times the reference version's or more, and null otherwise.
- * Only further requests can confirm the assumed size, so a step must not pass because of it alone.
+ * Returns the evidence without its allowance for failure bursts if the failures are severe, and null otherwise. Until
+ * the size of bursts is known, an assumed size weakens the evidence. Only further requests can confirm that size, so a
+ * step must not pass because of it alone.
  */
 export const findEvidenceWithoutBurstAllowance = (
   { clumps, evidence }: EvidenceStream,
@@ -40,8 +40,8 @@ export const findEvidenceWithoutBurstAllowance = (
   const ratio = subject.failures / Math.max(1, subject.requests);
   const isSevere =
     ratio >= MIN_SEVERE_FAILURE_RATIO && reference.failures <= (ratio / MIN_SEVERE_RATE_MULTIPLE) * reference.requests;
-  // Failures that a single burst explains do not hold the weight. At 10 requests/s, holding for them would delay 4 of
-  // 100 good releases (test/bench/judgement, G5).
+  // Failures that a single burst explains do not delay the next step. At 10 requests/s, waiting for them would delay 4
+  // of 100 good releases (test/bench/judgement, G5).
   return clumps !== undefined && isSevere && subject.failures > MAX_ASSUMED_BURST_SIZE
     ? rescaleEvidence(evidence, clumps.phi / calibration.phi)
     : null;

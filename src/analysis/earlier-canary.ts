@@ -22,9 +22,9 @@ interface ScrapeContext {
 }
 
 /**
- * Removes the points that an earlier canary left in a series that the router has since deleted, and forgets that they
- * were read. The rollout then sees the series as if no canary had existed before. A series that the router kept is
- * unchanged, and is counted from its last point before this rollout.
+ * Removes the points that an earlier canary left in any series that the router has since deleted. The rollout then
+ * reads those series as if no canary had existed before. A series that the router kept is unchanged, and is counted
+ * from its last point before this rollout.
  */
 export const excludeEarlierCanarySamples = (
   { plan, steps, traffic }: Rollout,
@@ -86,8 +86,8 @@ const findDeletedSeriesEnd = (
     next[0] - lastAt > MAX_SCRAPE_GAP_INTERVALS * scrapeMs &&
     wasPodScrapedBetween(scraped, pod, lastAt + scrapeMs / 2, next[0] - scrapeMs / 2);
   // With a Traefik IngressRoute, stable's series get another name while a canary exists, so they can be deleted too.
-  // Stable needs stronger proof of a deletion than the canary: its counters can be days old, and counting one from 0 by
-  // mistake would distort the comparison.
+  // Stable needs stronger proof of a deletion than the canary, because its counters can be days old. Counting one of
+  // them from 0 by mistake would distort the comparison.
   const wasDeleted = arm === 'canary' ? hasFallen || wasAbsent : hasFallen && wasAbsent;
   return wasDeleted ? lastAt : null;
 };

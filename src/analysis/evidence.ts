@@ -9,8 +9,8 @@ export interface EvidenceObservation {
   readonly subject: RequestCounts;
   readonly reference: RequestCounts;
   /**
-   * The upper limit of the reference version's failure ratio, derived from its earlier counts. Set only while the plan
-   * sends that version no traffic, and null otherwise.
+   * The upper limit of the other version's failure ratio, derived from its earlier counts. Null unless the plan sends
+   * all traffic to the version under test.
    */
   readonly frozen: number | null;
 }
@@ -91,8 +91,8 @@ export const updateEvidence = (
     observation.frozen === null
       ? computeTwoSampleLogRatios(subject, reference, settings)
       : computeLogRatiosAgainstPastRate(subject, observation.frozen, settings);
-  // The check for obvious failures (backstop.ts) must not allow for bursts of failures, but `observation.frozen` does.
-  // The reference version's limit is therefore recomputed with a burst size (phi) of 1.
+  // `observation.frozen` allows for bursts of failures, but the check for obvious failures (backstop.ts) must not. The
+  // limit on the failure ratio is therefore recomputed with a burst size (phi) of 1.
   const difference =
     observation.frozen === null
       ? compareErrorRates(subject, reference)
@@ -144,14 +144,13 @@ const computeSubjectTrafficShare = (subject: RequestCounts, reference: RequestCo
   subject.requests / (subject.requests + reference.requests);
 
 /**
- * Computes the log-likelihood ratio of each alternative, from how the failures split between the versions.
+ * Computes the log-likelihood ratio of each alternative hypothesis, from how the failures split between the versions.
  *
- * With a share w of the requests and r times the failure ratio, the version under test expects the share r w / (r w + 1
- * - w) of the failures. Given the total failures, its count is binomial. https://arxiv.org/abs/2011.03567 covers a
- * constant w.
+ * Suppose that the version under test has a share w of the requests, and r times the other's failure ratio. Its share
+ * of the failures is then binomial with mean r w / (r w + 1 - w). https://arxiv.org/abs/2011.03567 covers a constant w.
  *
- * For every ratio up to the tolerance, the expected likelihood ratio is at most 1. This also holds if each request
- * fails independently, because (1 + p (a - 1))^n <= exp(n p (a - 1)), and after taking the phi-th root.
+ * For every r up to the tolerance, the expected likelihood ratio is at most 1. This also holds if each request fails
+ * independently, because (1 + p (a - 1))^n <= exp(n p (a - 1)). It still holds after taking the phi-th root.
  */
 const computeTwoSampleLogRatios = (
   subject: RequestCounts,
@@ -275,9 +274,9 @@ export const computeCeilingScore = ({ ceiling }: Evidence, version: 'subject' | 
   Math.min(combinePerStepScores(splitLogRatiosByStep(ceiling[version]), steps), MAX_EVIDENCE_SCORE);
 
 /**
- * Finds the step since which the evidence is strongest that the version under test is worse than the reference version,
- * or exceeds the ceiling. If the first failure came in a later step, that step is returned instead. Returns null before
- * the first observation.
+ * Finds the step whose sequential test has the strongest evidence against the version under test. `against` selects the
+ * comparison with the other version or with the user's `ceiling`. If the first failure came after the first step, the
+ * step of that failure is returned instead. Returns null before the first observation.
  */
 export const findStepWithStrongestEvidence = (
   evidence: Evidence,
@@ -296,8 +295,8 @@ export const findStepWithStrongestEvidence = (
 };
 
 /**
- * Returns the smallest multiple of the reference's failure ratio that the version under test stays below, with 95%
- * confidence. Returns null if no multiple can be ruled out.
+ * Returns an upper bound, at 95% confidence, on how many times as often the version under test fails as the other
+ * version. Returns null if even the largest tested multiple cannot be ruled out.
  */
 export const findRiskRatioUpperBound = ({ safe }: Evidence): number | null => {
   const lastPlausibleIndex = UPPER_BOUND_MULTIPLES.findLastIndex(
@@ -314,7 +313,7 @@ export const computeZeroFailureUpperBound = ({ subject }: Evidence, phi = 1): nu
   Math.min(1, (phi * Math.log(CONFIDENCE_95_ODDS)) / subject.requests);
 
 /**
- * While the reference version has no traffic, an upper limit of its failure ratio is used in its place. This
+ * While one version has no traffic, the other is compared with an upper limit of its earlier failure ratio. This
  * log-likelihood ratio gives that limit a confidence of 99.7% (1 - 0.003).
  */
 const UPPER_LIMIT_LOG_ODDS = Math.log(1 / 0.003);

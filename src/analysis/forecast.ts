@@ -22,7 +22,7 @@ import { analyseMetrics, buildEvidenceSettings, type EvidenceSpec, getMetricCali
 
 // Computes the power analysis and the A/A backtest of a plan from stable's history.
 
-/** A metric of the plan that uses the sequential test and has a history. */
+/** The forecast's data for one metric that uses the sequential test and has a history on stable. */
 interface ForecastInput {
   readonly history: MetricHistory;
   readonly profile: TrafficProfile;
@@ -75,8 +75,8 @@ const buildForecastSchedule = (plan: Plan): ForecastSchedule => ({
 });
 
 /**
- * If one metrics provider reports late and in time buckets, the forecast assumes that timing for all metrics, so that
- * it never promises a faster detection than the rollout can deliver.
+ * If one metrics provider reports late and in time buckets, the forecast assumes that timing for all metrics. It then
+ * never promises a faster detection than the rollout can deliver.
  */
 const getProviderTimingOverrides = (plan: Plan): Partial<ForecastSchedule> => {
   const provider = findAwaitedMetricsProvider({
@@ -208,8 +208,8 @@ const isCostMuchLower = (currentCost: TotalFailureCost, improvedCost: TotalFailu
   currentCost.requests - improvedCost.requests >= MIN_SAVED_REQUESTS;
 
 /**
- * Suggests an interval that detects a doubled failure rate. If that would take too long, it aims at five times the rate
- * instead.
+ * Suggests a step interval that is long enough to detect a doubled failure rate. If the rollout would then take too
+ * long, it aims at five times the rate instead.
  */
 const suggestLongerInterval = (
   profile: TrafficProfile,
@@ -280,15 +280,15 @@ const Z_SCORE_90_PERCENT = 1.28;
 const RESOLUTION_MS: Ms = 100;
 
 /**
- * Estimates when regressions that start in step `first` are detected, up to the end of step `last`.
+ * Estimates when regressions that start in step `first` are detected, up to the end of step `last`. The real analysis
+ * is run on both versions' expected counts, which may be fractional.
  *
- * The real analysis is run on both versions' expected counts, which may be fractional. Let R be the requests per
- * second, w the canary's share, p stable's failure ratio, r the size of the regression and d the tolerance. Each
- * second, the canary has k = R w p r failures and stable has m = R (1-w) p. The log-likelihood ratio of the alternative
- * r_j then gains [k ln(r_j) + (k+m) (ln(d w + 1-w) - ln(d r_j w + 1-w))] / phi.
+ * Let R be the requests per second, w the canary's share, p stable's failure ratio, r the size of the regression and d
+ * the tolerance. Each second, the canary has k = R w p r failures and stable has m = R (1-w) p. The log-likelihood
+ * ratio of the alternative r_j then gains [k ln(r_j) + (k+m) (ln(d w + 1-w) - ln(d r_j w + 1-w))] / phi.
  *
- * By the time this expected evidence score reaches the threshold with at least three failures, half of real releases
- * have reached it too. The score is a sum of exponentials and so convex in time: it crosses the threshold once, and
+ * When this expected evidence score reaches the threshold with at least three failures, half of real releases have
+ * reached it too. The score is a sum of exponentials, and so convex in time. It crosses the threshold once, and
  * bisection finds that time. To check for 90% power, the canary's failures are lowered by 1.28 standard deviations,
  * each sqrt(phi k (1-p)).
  */

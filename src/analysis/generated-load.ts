@@ -1,4 +1,5 @@
-// Requests from `load` are not user traffic, so they are subtracted from the counters of the pods that served them.
+// Requests that the `load` input generates are not user traffic, so they are subtracted from the counters of the pods
+// that served them.
 
 import type { GeneratedRequest } from '../model/load.ts';
 import {
@@ -35,8 +36,8 @@ const MIN_REQUESTS_TO_DETECT_COUNTING = 10;
 const IS_LOAD_COUNTED_KEY = 'load|counted';
 
 /**
- * Records which generated requests have been subtracted from the counters. The entries last from poll to poll, but are
- * not saved with the rollout's state. They are stored in the same map as each series' last processed point.
+ * Records which generated requests have been subtracted from the counters. The entries share a map with each series'
+ * last processed point. They last from poll to poll, but are not saved with the rollout's state.
  */
 type PollMemory = Record<string, Cursors[string]>;
 

@@ -11,7 +11,7 @@ export interface PodInterval {
   readonly failures: number;
 }
 
-/** A counter series, with the total that it is added to or subtracted from. */
+/** A counter series, with the total (requests or failures) that it is added to or subtracted from. */
 interface SignedSeries {
   readonly total: 'requests' | 'failures';
   readonly sign: 1 | -1;
@@ -19,9 +19,11 @@ interface SignedSeries {
 }
 
 /**
- * Splits a history sample into increments by pod and scrape. Only `counters` and `buckets` samples yield any. For a
- * histogram, failures are the requests slower than `bound`, which must be one of its own bounds, and there are none if
- * it is null.
+ * Splits stable's history into requests and failures by pod and scrape interval. Only `counters` and `buckets` samples
+ * yield any.
+ *
+ * For a histogram, failures are the requests slower than `bound`, which must be one of its own bounds. With a null
+ * `bound` there are no failures.
  *
  * Counts from before a series' first point are unknown and left out. So is any interval in which a pod's counter
  * decreases, because the cause may be a reset or a second Prometheus replica.

@@ -8,29 +8,28 @@ import type { PodInterval } from './history.ts';
 
 const MIN_BLOCK_MS: Ms = 30_000;
 /**
- * At most this many periods with an unusual error rate are removed from stable's history as incidents. If there are
- * more, they are the service's usual bursts, and the rest must stay in the history so that the burst size can be
- * estimated.
+ * Apart from severe outages, at most this many periods with an unusual error rate are removed from stable's history as
+ * incidents. Any further ones are the service's usual bursts, which are needed to estimate the burst size.
  */
 const MAX_INCIDENTS = 3;
 /**
- * A time block whose error rate is this far from the median is always an incident, however often it recurs, as in a
- * flapping outage.
+ * An outlier in stable's history is severe if its error rate is at least this far from the median. Severe outliers are
+ * removed as incidents however often they recur, as in a flapping outage.
  */
 const MIN_SEVERE_DIFFERENCE = 0.1;
 /**
- * A time block that is not a severe outlier only counts as an incident if its failures differ from the expected number
- * by more than this share.
+ * An outlier in stable's history that is not severe counts as an incident only if its failures differ from the expected
+ * number by more than this share.
  */
 const MIN_RELATIVE_DIFFERENCE = 0.5;
 /**
- * An outlier must deviate by this many failures plus `MIN_STANDARD_DEVIATIONS` standard deviations, so that a few small
- * bursts in one time block are not an incident.
+ * To be an outlier, a period's failures must differ from the expected number by more than this many plus
+ * `MIN_STANDARD_DEVIATIONS` standard deviations. A few small bursts are then not an incident.
  */
 const MIN_EXTRA_FAILURES = 12;
 const MIN_STANDARD_DEVIATIONS = 3;
 
-/** A run of consecutive time blocks whose error rates are outliers. */
+/** A run of consecutive time windows in stable's history whose error rates are outliers. */
 interface Episode {
   readonly first: number;
   last: number;
@@ -56,7 +55,7 @@ export const withoutIncidents = (intervals: readonly PodInterval[], scrapeMs: Ms
   const incidents = findOutlierEpisodes(blocks)
     .sort((a, b) => b.deviation - a.deviation)
     .filter(({ isSevere }, rank) => isSevere || rank < MAX_INCIDENTS);
-  // An incident starts and ends in the middle of a time block, so the neighbouring blocks are removed too.
+  // An incident starts and ends in the middle of a time window, so the windows before and after it are removed too.
   return intervals.filter((interval) =>
     incidents.every(({ first, last }) => getBlockIndex(interval) < first - 1 || getBlockIndex(interval) > last + 1),
   );

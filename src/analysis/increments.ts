@@ -29,8 +29,8 @@ export interface IncrementOptions {
   readonly scrapeMs: Ms;
   readonly falls: CounterDecreasesByPod;
   /**
-   * For pods that scale with requests: a pod that first appears after this time is assumed to have started counting at
-   * zero.
+   * A pod that first appears after this time is assumed to have started counting at zero. Set for workloads whose pods
+   * scale with their requests.
    */
   readonly bornAfter?: Ms | undefined;
   /**
@@ -65,11 +65,11 @@ export interface ExtractedIncrements {
  * Extracts the increments of cumulative counters since the last poll. Unlike Prometheus's `rate`, this does not
  * extrapolate.
  *
- * A pod's first point is only a starting value, unless `firstSince` is set. A series that appears on a known pod, such
- * as the series for its first HTTP 500, is counted from zero.
+ * A pod's first point is only a starting value, unless `firstSince` or `bornAfter` marks the pod as new. A series that
+ * appears on a known pod, such as the series for its first HTTP 500, is counted from zero.
  *
- * If a pod's counters decreased, `falls` holds the cause. Depending on it, they are counted from zero, only above their
- * previous maximum, or not at all until the cause is known.
+ * If a pod's counters decreased, `falls` holds the cause. After a container restart they are counted from zero, and
+ * while the cause is unknown they are not counted. Otherwise only values above their previous maximum count.
  */
 export const extractCounterIncrements = (
   cursors: Cursors,
@@ -117,14 +117,14 @@ interface CounterProgress {
 }
 
 /**
- * If a counter stays below its previous maximum for this long, the cause is not a lagging Prometheus replica. A process
- * in the pod has restarted, or one of the pods in a sum over pods.
+ * If a counter stays below its previous maximum for this long, the cause is not a lagging Prometheus replica. Either a
+ * process in the pod has restarted, or the series is a sum over pods and one of them has.
  */
 const MAX_LAGGING_MS: Ms = 60_000;
 
 /**
  * Counts only those increases of a counter that no later point takes back. Two Prometheus replicas with different
- * clocks can report the same counter as rising and falling, and the same rise would otherwise be counted repeatedly.
+ * clocks can make one counter appear to rise and fall. The same rise would otherwise be counted repeatedly.
  */
 const countMonotonicIncreases = (
   from: Point,
@@ -228,7 +228,7 @@ export const findCounterDrops = (
 
 /**
  * A counter must stay below its earlier value for this many points in one query result to prove a restart. Two
- * Prometheus replicas cannot cause that pattern: a result either comes from one replica and only rises, or alternates
+ * Prometheus replicas cannot cause that pattern. A result either comes from one replica and only rises, or alternates
  * between their points.
  */
 const MIN_LOW_POINTS_FOR_RESTART = 3;

@@ -1,4 +1,4 @@
-// A latency profile compares the version under test with the latency that the reference version would have had for the
+// A latency profile holds the latency of the version under test, and the latency that the other version had for the
 // same routes at the same time.
 import type { LatencyProfiles } from '../model/metric.ts';
 import {
@@ -21,14 +21,14 @@ import type { ReadingPair } from './alignment.ts';
 /**
  * The keys under which a latency profile stores the sums for each route's variance.
  *
- * A profile also holds each route's request count and latency sum, and the number of requests above each bound over all
- * routes (`>BOUND`). The reference version's values are scaled to the request count of the version under test, and
- * stored under the keys from `toReferenceKey`.
+ * A profile also holds each route's request count and latency sum, and the number of requests above each bound
+ * (`>BOUND`). The other version's values are scaled to the request count of the version under test, and stored under
+ * the keys from `toReferenceKey`.
  */
 export const VARIANCE_KEYS = { sum: 'middles', squares: 'squares' } as const;
 /**
- * The key under which a latency profile stores the sum of n² / m, where n is the requests of the version under test and
- * m those of the reference version. The sum measures how uncertain the reference version's mean latency is.
+ * The key under which a latency profile stores the sum of n² / m, which measures how uncertain the other version's mean
+ * latency is. Here n counts the requests of the version under test, and m those of the other version.
  */
 export const REFERENCE_VARIANCE_WEIGHT_KEY = 'inexact';
 export const toReferenceKey = (countName: string): string => `reference:${countName}`;
@@ -36,8 +36,8 @@ export const toReferenceKey = (countName: string): string => `reference:${countN
 /** After this time, the requests in the `recent` latency profile have half their weight. */
 const HALF_LIFE_MS: Ms = 15_000;
 /**
- * The reference version needs this many requests on a route in the compared time range. With fewer, its counts for that
- * route from the whole rollout are used instead.
+ * The version that serves as the reference needs this many requests on a route in the compared time range. With fewer,
+ * its counts for that route from the whole rollout are used instead.
  */
 const MIN_ROUTE_REQUESTS = 5;
 
@@ -135,7 +135,8 @@ const buildPairedLatencyProfile = (subject: RouteCounts, reference: RouteCounts,
 };
 
 /**
- * Adds reading pairs to the latency profiles. `history` holds all of the reference version's counts in this rollout.
+ * Adds time-aligned counts of canary and stable to the latency profiles. `history` holds all counts of this rollout for
+ * the version that serves as the reference.
  */
 export const updateLatencyProfiles = (
   before: LatencyProfiles | undefined,

@@ -26,8 +26,8 @@ import {
 import { formatEvidenceScore, formatFailureRates } from './verdict-text.ts';
 
 /**
- * A response is slow if it takes twice stable's median and also 100 ms more. A body has shrunk if it is under a quarter
- * of stable's median, and is empty or 64 bytes smaller.
+ * A response is slow if it takes more than twice stable's median, and exceeds that median by over 100 ms. A body has
+ * shrunk if it is under a quarter of stable's median size, and is either empty or over 64 bytes smaller.
  */
 const SLOW_RESPONSE = { factor: 2, ms: 100 } as const;
 const SHRUNK_BODY = { factor: 4, bytes: 64 } as const;
@@ -36,10 +36,8 @@ const MEDIAN_SAMPLE_SIZE = 15;
 
 /**
  * The test settings for the errors, latency and body size of generated requests. The canary may fail `tolerance` times
- * as often as stable.
- *
- * One round of requests counts as at most `perRound` failures, because one pause of a pod fails many requests at once.
- * This cap keeps the test valid, because the test only depends on how a given number of failures splits between the
+ * as often as stable. One round of requests counts as at most `perRound` failures, because one pause of a pod fails
+ * many requests at once. The cap does not bias the test, which depends only on how the failures split between the
  * versions.
  */
 const SIGNAL_TESTS: Readonly<Record<LoadSignal, { readonly tolerance: number; readonly perRound: number }>> = {
@@ -53,7 +51,7 @@ const SIGNAL_TESTS: Readonly<Record<LoadSignal, { readonly tolerance: number; re
  */
 const MAX_STEP_TESTS = 4;
 /**
- * A failed generated request holds the canary's weight if the evidence score is at least `odds`. The hold ends after
+ * A failed generated request delays the next step if the evidence score is at least `odds`. The delay ends after
  * `rounds` rounds of requests without another such failure.
  */
 const HOLD_LIMITS = { odds: 2, rounds: 10 } as const;
@@ -146,7 +144,7 @@ const addLoadResultsToEvidence = (
 
 /**
  * Adds one round of responses to the evidence for one generated request. Both versions are tested against the same
- * latency and size limits, so a response that also varies a lot on stable is not evidence against the canary.
+ * latency and size limits, so variation that stable also shows is not evidence against the canary.
  */
 const updateLoadRequestState = (
   before: RequestState,

@@ -51,10 +51,7 @@ export const createEvidenceStream = (bound: number | null): EvidenceStream => ({
   evidence: NO_EVIDENCE,
 });
 
-/**
- * Clears one test's evidence for or against a version. The totals and the burst size learned from the reference version
- * are kept.
- */
+/** Clears the evidence of one error or latency test. The request totals and the learned burst size are kept. */
 const resetStreamEvidence = ({ bound, total, clumps }: EvidenceStream): EvidenceStream => ({
   ...createEvidenceStream(bound),
   total,

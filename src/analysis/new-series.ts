@@ -1,6 +1,6 @@
 // Determines which of the canary's series began in this rollout. A series appears with its first request, and stays in
-// Prometheus after its canary is gone. Names cannot tell old series from new ones: a router's series is named after the
-// Service, and the pods of an earlier canary with the same image have the same name prefix.
+// Prometheus after its canary is gone. Names cannot tell old series from new ones. A router's series is named after the
+// Service, and an earlier canary with the same image has the same pod name prefix.
 
 import type { MetricState, Rollout } from '../model/rollout.ts';
 import { parseSeriesLabels, type Sample, type Series } from '../model/sample.ts';
@@ -48,9 +48,9 @@ const hasCanaryHadTestTraffic = ({ plan: { smoke, workflows, load, target }, ste
   step <= 0 && ((smoke ?? workflows ?? load) !== undefined || target.preview?.own === null);
 
 /**
- * Returns the options for counting series that begin in this rollout. A new series' first scrape is only analysed for a
- * preset, because presets exclude health probes. A custom `failures` selector may include the failing probes of a
- * starting pod.
+ * Returns the options for counting series that begin in this rollout. A new series' first scrape is analysed only if
+ * the metric comes from a preset, because presets exclude health probes. A custom `failures` selector may include the
+ * failing probes of a starting pod.
  */
 export const buildNewSeriesOptions = (
   rollout: Rollout,

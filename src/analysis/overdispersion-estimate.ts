@@ -12,16 +12,19 @@ export const DEFAULT_TOLERANCE = 1.1;
 const MAX_TOLERANCE = 2;
 const BLOCK_LENGTHS_MS = [5_000, 30_000, 60_000] as const;
 /**
- * A dispersion estimate is only accepted if it exceeds the current value by this many standard errors, and by
+ * A new estimate of the dispersion factor (phi) must exceed the current one by this many standard errors, and by
  * `MIN_RELATIVE_INCREASE`. An estimate that is inflated by chance would hide small regressions.
  */
 const MIN_STANDARD_ERRORS = 3;
 const MIN_RELATIVE_INCREASE = 0.05;
-/** This many consecutive time blocks are compared with each other. */
+/**
+ * To reveal bursts of failures, this many consecutive time windows of stable's history are compared with each other.
+ */
 const NEIGHBOUR_BLOCK_COUNT = 6;
 /**
- * The standard errors by which a burst size from neighbouring time blocks must stand out. The limit is lower than for a
- * comparison of pods, because there are few such blocks, and underestimating the burst size rolls back good releases.
+ * A burst size that is estimated from neighbouring time windows must be significant by this many standard errors. The
+ * limit is lower than for a comparison of pods, because there are few windows and an underestimate rolls back good
+ * releases.
  */
 const MIN_NEIGHBOUR_STANDARD_ERRORS = 2.5;
 
@@ -30,28 +33,29 @@ export interface OverdispersionEstimate {
   readonly tolerance: number;
 }
 
-/** One pod's requests and failures in one time block. */
+/** One pod's requests and failures in one time window of stable's history. */
 interface PodBlockCounts extends RequestCounts {
   readonly pod: string;
 }
 
 /**
- * The counts that are compared with each other, such as those of all pods in one time block. Independent failures would
- * be split among them in proportion to their requests.
+ * Counts that are compared with each other, such as those of all pods in one time window. Independent failures would be
+ * split among them in proportion to their requests.
  */
 type CellGroup = readonly PodBlockCounts[];
 
 /**
  * Estimates the dispersion factor (phi) and the tolerance from stable's history, after removing incidents.
  *
- * Independent failures in a time block are split between the pods in proportion to their requests. Bursts of size c
- * multiply the variance of that split by c, and this factor is phi. Errors that hit all pods cancel out, as they do in
- * the evidence score. The largest estimate over several block lengths is used, because a problem on one pod can last.
+ * The history is cut into time windows, called blocks. Independent failures in a block are split between the pods in
+ * proportion to their requests. Bursts of size c multiply the variance of that split by c, and this factor is phi.
+ * Errors that hit all pods cancel out, as they do in the evidence score.
  *
- * A noisy estimate would do more harm than good, so only a significant one is accepted. With few failures, only large
- * bursts are significant, such as a handful on one pod in one block.
+ * The largest estimate over several block lengths is used, because a problem on one pod can last. Only a significant
+ * estimate is accepted, because a noisy one would do more harm than good. With few failures, only large bursts are
+ * significant, such as a handful on one pod in one block.
  *
- * Neighbouring time blocks are compared too. This is the only possible comparison for a single pod or a router, and it
+ * Neighbouring blocks are compared too. That is the only possible comparison for a single pod or a router. It also
  * reveals bursts that a proxy's retries spread over several pods.
  */
 export const estimateDispersionAndTolerance = (
@@ -87,8 +91,8 @@ export const estimateDispersionAndTolerance = (
 };
 
 /**
- * Estimates the dispersion factor (phi) between time blocks, for all pods together. Incidents are not removed first,
- * because the failures of one client's sticky session look like an incident and must be measured.
+ * Estimates the dispersion factor (phi) from how the failures of all pods together vary over time. Incidents are not
+ * removed first, because the failures of one client's sticky session look like an incident and must be measured.
  */
 export const estimateDispersionOverTime = (intervals: readonly PodInterval[]): number =>
   selectSignificantDispersion(buildTimeBlocksPerLength(intervals).map((groups) => [groups.map(mergePodCounts)]));
@@ -117,8 +121,8 @@ const computeMedianScrapeInterval = (intervals: readonly PodInterval[]): Ms =>
   intervals.map(({ from, to }) => to - from).sort((a, b) => a - b)[intervals.length >> 1] ?? 0;
 
 /**
- * A scrape interval belongs to the time block that contains its midpoint. An interval longer than two blocks is
- * skipped.
+ * Groups each pod's counts into time windows of length `ms`. A scrape interval belongs to the window that contains its
+ * midpoint, and is skipped if it is longer than two windows.
  */
 const groupIntoTimeBlocks = (intervals: readonly PodInterval[], ms: Ms): readonly CellGroup[] => {
   const blocks = new Map<number, Map<string, { requests: number; failures: number }>>();
@@ -138,8 +142,8 @@ const groupIntoTimeBlocks = (intervals: readonly PodInterval[], ms: Ms): readonl
 };
 
 /**
- * Comparing neighbouring time blocks reveals bursts, but is hardly affected by a slow or lasting change of the error
- * rate.
+ * Groups neighbouring time windows for comparison. Comparing neighbours reveals bursts of failures, but is hardly
+ * affected by a slow or lasting change of the error rate.
  */
 const groupNeighbouringBlocks = (groups: readonly CellGroup[]): readonly CellGroup[] => [
   ...Map.groupBy(groups.map(mergePodCounts), (_, index) => Math.floor(index / NEIGHBOUR_BLOCK_COUNT)).values(),
@@ -156,12 +160,12 @@ const canCompareFailuresByPod = (groups: readonly CellGroup[]): boolean => {
 interface DispersionEstimate {
   /** The variance of how failures are split, as a multiple of the variance expected by chance. */
   readonly value: number;
-  /** The standard error of the estimate under the null hypothesis of independent failures. */
+  /** The standard error of the dispersion estimate under the null hypothesis of independent failures. */
   readonly error: number;
 }
 
 /**
- * Selects the dispersion factor (phi) from estimates over increasingly long time blocks. Longer blocks give noisier
+ * Selects the dispersion factor (phi) from estimates over increasingly long time windows. Longer windows give noisier
  * estimates, so each one is only accepted if it is significantly above the result so far.
  */
 const selectSignificantDispersion = (
@@ -174,7 +178,7 @@ const selectSignificantDispersion = (
   }, 1);
 
 /**
- * Estimates the dispersion factor from how unevenly failures are split within each group of pods or time blocks. With
+ * Estimates the dispersion factor from how unevenly failures are split within each group of pods or time windows. With
  * equal request counts, it equals Pearson's chi-squared divided by its degrees of freedom.
  *
  * Each group is weighted by its failures, because failures produce the evidence. Deviations are not normalised pod by

@@ -12,8 +12,8 @@ export interface PodScrapeCounts extends RequestCounts {
 }
 
 /**
- * The comparisons that estimate the burst size: between pods in short and in long time blocks, and between neighbouring
- * short blocks, which also works for a single pod.
+ * The three comparisons that estimate the burst size. Pods are compared within short and within long time windows.
+ * Neighbouring short windows are also compared with each other, which works for a single pod too.
  */
 const DISPERSION_VIEWS = [
   { blocks: 1, by: 'pod' },
@@ -28,21 +28,21 @@ const BLOCK_MS: Ms = 5_000;
  */
 export const MAX_ASSUMED_BURST_SIZE = 5;
 /**
- * If the reference version has no failures, more failures than this in one scrape count as an outage instead of a few
+ * If stable has no failures, more than this many failures per canary scrape count as an outage instead of a few
  * coinciding bursts.
  */
 const OUTAGE_BURST_SIZE = 4 * MAX_ASSUMED_BURST_SIZE;
-/** The reference version needs this many bursts before its estimated burst size is fully trusted. */
+/** Stable must have had this many bursts of failures before their estimated size is fully trusted. */
 const MIN_BURSTS_FOR_ESTIMATE = 4;
 /**
- * A dispersion estimate is only fully trusted up to this standard error. Many failures in a single time block of three
- * pods reveal little.
+ * A dispersion estimate is only fully trusted up to this standard error. For example, many failures on three pods
+ * within a single time window reveal little.
  */
 const MAX_TRUSTED_STANDARD_ERROR = 0.25;
 /**
- * Limits for the dispersion estimate, in standard errors. The estimate from short time blocks must exceed 1 by `seen`
- * to count, and is then raised by `margin` in case it is too low. The estimate from long blocks replaces it if it is
- * higher by `longer`.
+ * Thresholds for the dispersion estimate, in standard errors. The estimate from short time windows counts only if it
+ * exceeds 1 by `seen`. It is then raised by `margin`, in case it is too low. The estimate from long windows replaces it
+ * if it is higher by `longer`.
  */
 const STANDARD_ERROR_FACTORS = { seen: 1, longer: 2, margin: 0.5 } as const;
 
@@ -65,8 +65,8 @@ export const recordSubjectBursts = (
 };
 
 /**
- * Adds the reference version's counts, oldest first, to the dispersion estimate. A time block is never shorter than
- * `scrapeMs`, so that it can contain several pods.
+ * Adds the counts of the reference version (usually stable) to the dispersion estimate, oldest first. They are grouped
+ * into time windows of at least `scrapeMs`, so that a window can contain several pods.
  */
 export const recordReferenceDispersion = (
   overdispersion: Overdispersion,
@@ -106,7 +106,7 @@ const addCountsToDispersionView = (
   return { split, block, open: [...cells] };
 };
 
-/** A time block with only one pod or scrape is skipped, because there is no split of failures to measure. */
+/** A time window with only one pod or scrape is skipped, because there is no split of failures to measure. */
 const addBlockToDispersionSums = (split: DispersionSums, cells: DispersionView['open']): DispersionSums =>
   cells.length < 2
     ? split
@@ -116,7 +116,7 @@ const addBlockToDispersionSums = (split: DispersionSums, cells: DispersionView['
       );
 
 /**
- * Reduces the unfinished time blocks of the dispersion estimate to sums before the state is saved. An unfinished block
+ * Reduces the dispersion estimate's unfinished time windows to sums before the state is saved. An unfinished window
  * holds counts for every pod, so the saved state would otherwise grow with the number of pods.
  */
 export const closeOpenDispersionBlocks = (overdispersion: Overdispersion): Overdispersion => ({
@@ -129,8 +129,8 @@ export const closeOpenDispersionBlocks = (overdispersion: Overdispersion): Overd
 });
 
 /**
- * Estimates the dispersion factor (phi) from the reference version, using both its history and this rollout.
- * `confidence` ranges from 0 to 1.
+ * Estimates the dispersion factor (phi) from the reference version, which is usually stable. Both its history and this
+ * rollout are used. `confidence` ranges from 0 to 1.
  */
 export const estimateReferenceDispersion = (
   { views }: Overdispersion,
@@ -164,8 +164,8 @@ export const estimateReferenceDispersion = (
  * Estimates the dispersion factor (phi), by which the log-likelihood ratio is divided.
  *
  * Phi is learned from stable's failures. Until stable has enough of them, the canary's mean burst size is blended in.
- * At 5% of the traffic, the very first burst hits the canary in one of 20 releases, and would otherwise roll back a
- * good release.
+ * Otherwise an early burst could roll back a good release: at 5% of the traffic, the first burst hits the canary in one
+ * of 20 releases.
  */
 export const estimateDispersion = (overdispersion: Overdispersion, calibration: Calibration): number => {
   const { phi, confidence } = estimateReferenceDispersion(overdispersion, calibration);

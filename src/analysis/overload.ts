@@ -1,6 +1,6 @@
-// Detects a new version that overloads a shared dependency. That degrades both versions equally, so comparing them
-// shows nothing, and both are compared with stable's baseline from before the rollout instead. An unrelated incident
-// looks the same, except that it is temporary.
+// Detects a new version that overloads a shared dependency. Both versions then degrade equally, so comparing them shows
+// nothing. They are compared with stable's baseline from before the rollout instead. An unrelated incident looks the
+// same, except that it is temporary.
 
 import { isCountingCohortTraffic } from '../model/cohort.ts';
 import type { MetricState, RequestCounts, Rollout } from '../model/rollout.ts';
@@ -14,11 +14,14 @@ import { type EvidenceSpec, getMetricCalibration } from './verdict.ts';
 /** The weight is held for at most this long while both versions are degraded. */
 export const MAX_DEGRADED_HOLD_MS: Ms = 4 * 60_000;
 /**
- * The share of failed or slow requests counts as degraded at `times` stable's baseline. It must also exceed the
- * baseline by `failed` for failed requests, or by `slow` for slow requests.
+ * The share of failed or slow requests counts as degraded above `times` multiplied by stable's usual share. It must
+ * also exceed that usual share by `failed` for failed requests, or by `slow` for slow requests.
  */
 const DEGRADATION_LIMITS = { times: 3, failed: 0.01, slow: 0.1 } as const;
-/** Latency bounds below this are ignored, because such a short delay does not harm users. */
+/**
+ * The overload check ignores latency bounds below this, because such a short delay does not harm users. The user's own
+ * `bound` is exempt.
+ */
 const MIN_HARMFUL_LATENCY_MS = 100;
 /** The log-likelihood ratio at which a degradation counts as significant. */
 const MIN_LOG_ODDS = Math.log(20);

@@ -2,8 +2,9 @@ import type { Target } from '../model/plan.ts';
 import type { Sample, Series } from '../model/sample.ts';
 
 /**
- * A selector such as `pod=~"web.*"` also matches the pods of `web-canary`. If their failures were counted for stable
- * too, they would look like a shared incident or like the service's usual bursts.
+ * Removes the other version's pods from a sample. A selector such as `pod=~"web.*"` also matches the pods of
+ * `web-canary`. If their failures were counted for stable too, they would look like a shared incident or like the
+ * service's usual bursts.
  */
 export const withoutOtherVersionPods = (
   sample: Sample,

@@ -20,8 +20,8 @@ const POD_TEST_SETTINGS: EvidenceSettings = {
  */
 const NOMINAL_REQUEST_COUNT = 1e6;
 /**
- * This many restarts of one pod count as a crash loop, which is rolled back without waiting for the evidence score. At
- * a high weight, the canary could otherwise restart a dozen times before that score is high enough.
+ * This many restarts of one canary pod count as a crash loop if stable had no restarts. The canary is then rolled back
+ * without waiting for the evidence score, which could take a dozen restarts at a high weight.
  */
 const CRASH_LOOP_RESTARTS = 3;
 
@@ -70,9 +70,9 @@ const trackPodFailures = (before: PodFailureCounts, observedPods: readonly PodHe
 };
 
 /**
- * Adds one poll of both versions' pod restarts and readiness failures to the evidence. Some pod failures scale with the
- * pod count and others with traffic, so the canary may have the larger of its share of the pods and its share of the
- * traffic. `share` is the latter, from 0 to 1.
+ * Adds one poll of both versions' pod restarts and readiness failures to the evidence. The canary's expected share of
+ * them is the larger of its pod share and its traffic share (`share`, from 0 to 1). This is because some pod failures
+ * scale with the pod count, and others with traffic.
  */
 export const updatePodHealthEvidence = (
   state: PodsState,

@@ -1,5 +1,6 @@
 /**
- * Measures how badly a Poisson mean explains a count, as the log-likelihood ratio of the best-fitting mean against it.
+ * Measures how poorly a Poisson mean explains a count. The result is the log-likelihood ratio of the best-fitting mean
+ * to the given one.
  */
 export const computePoissonLogLikelihoodRatio = (count: number, mean: number): number =>
   (count > 0 ? count * Math.log(count / mean) : 0) - (count - mean);

@@ -1,4 +1,5 @@
-// Evaluates the signals that a preset checks in addition to comparing error rate and latency.
+// Runs the checks that a preset adds to the comparison of error rate and latency, such as those for client errors and
+// hanging requests.
 
 import {
   addRouteCounts,
@@ -34,8 +35,8 @@ interface SignalInput {
 type SignalCheck = (input: SignalInput) => MetricVerdict | null;
 
 /**
- * The tests on single routes and on HTTP statuses need this multiple of the evidence score that rolls back on the
- * overall error rate.
+ * The tests on single routes and on HTTP statuses use this multiple of the rollback threshold for the overall error
+ * rate.
  */
 export const SIGNAL_THRESHOLD_FACTOR = 3;
 /**
@@ -132,8 +133,8 @@ const checkCanaryHasSuccesses: SignalCheck = ({ rollout, spec, signals, metric: 
   const hasHardlyAnySuccess = successes <= MAX_STRAY_PROBES && canary.failures > 5 * successes;
   if (!hasHardlyAnySuccess || 2 * stable.failures >= stable.requests) return null;
   const explanation = `hardly any request to the canary succeeded. 3xx, 4xx and 5xx: ${formatFailureRates({ canary, stable })}`;
-  // The test for client errors needs traffic on both versions at once, so it can never decide after a selector switch.
-  // All users are then on the canary, so the metric fails now instead of waiting for that test.
+  // With `route: selector`, the test for client errors can never decide, because it needs traffic on both versions at
+  // once. All users are on the canary, so the metric fails now instead of waiting for that test.
   return usesStableBaseline(rollout, spec) && canary.requests >= rollout.plan.judgement.minRequests
     ? buildFailedSignalVerdict('client-errors', null, explanation)
     : { kind: 'pending', odds: null, explanation };
@@ -144,7 +145,7 @@ const checkCanaryServesUsers: SignalCheck = ({ rollout: { plan }, signals, metri
   const silence = isApplicable ? findCanaryIdlePeriod(traffic, plan, signals) : null;
   if (silence === null) return null;
   const state = `the canary served no user requests for ${formatDuration(silence.ms)}, although about ${formatCount(silence.due)} were expected`;
-  // Only new clients reach a sticky canary, so it can be idle for a while without hanging.
+  // With sticky sessions, only new clients reach the canary, so it can be idle for a while without hanging.
   if (plan.target.sticky !== undefined) {
     const idleText = `the canary served no user requests for ${formatDuration(silence.ms)}. Either it hangs, or all clients are pinned to stable`;
     return silence.ms < plan.timings.noDataMs
@@ -234,15 +235,15 @@ export const applyPresetSignals = (
   const signalVerdicts = (spec.kind === 'counted' ? ERROR_METRIC_CHECKS : [checkSharedOverload]).flatMap(
     (check) => check(input) ?? [],
   );
-  // A step with too little traffic may move on without a passing verdict. It must then not wait for a successful canary
-  // request either, so pending checks only count if the verdict is a pass.
+  // A `pending` result of these checks only overrides a passing verdict. A step with too little traffic may move on
+  // without a pass, and must then not wait for a successful canary request either.
   const verdicts = [verdict, ...signalVerdicts.filter(({ kind }) => kind !== 'pending' || verdict.kind === 'pass')];
   return VERDICTS_WORST_FIRST.flatMap((kind) => verdicts.filter((candidate) => candidate.kind === kind))[0] ?? verdict;
 };
 
 /**
- * Adds the worst route to a failed verdict, if it has a disproportionate share of the failures and at most half of the
- * requests.
+ * Adds the route with the most evidence of a regression to a failed verdict's explanation. The route must have at most
+ * half of the canary's requests, and at least three times its overall error rate.
  */
 const appendWorstRouteToVerdict = (input: SignalInput, verdict: MetricVerdict): MetricVerdict => {
   const worst = findWorstRoute(input);

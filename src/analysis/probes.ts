@@ -35,8 +35,8 @@ const TARGET_DISCOVERY_MS: Ms = 10_000;
 const NOT_READY_STATUS = '503';
 
 /**
- * Removes up to `maxRequests` requests from a reading. A null `status` means successes. A null `route` means any route,
- * starting with the busiest.
+ * Removes up to `maxRequests` requests from the counts of one scrape interval. A null `status` means successes. A null
+ * `route` means any route, starting with the busiest.
  */
 const subtractRequestsFromReading = (
   reading: ScrapeReading,
@@ -75,8 +75,8 @@ const subtractRequestsFromReading = (
 };
 
 /**
- * Records which health probes have been subtracted from the counters. The entries last from poll to poll, but are not
- * saved with the rollout's state. They are stored in the same map as each series' last processed point.
+ * Records which health probes have been subtracted from the counters. The entries share a map with each series' last
+ * processed point. They last from poll to poll, but are not saved with the rollout's state.
  */
 type PollMemory = Record<string, Cursors[string]>;
 
@@ -149,7 +149,10 @@ const subtractSmokeTestRequests = (
   return rest;
 };
 
-/** Reduces a preset's readings to user requests, by subtracting probes, scrapes and smoke tests. */
+/**
+ * Subtracts health probes, metrics scrapes and smoke tests from the counts of a preset's metric, so that only user
+ * requests remain.
+ */
 export const withoutProbeRequests = (
   readings: readonly ScrapeReading[],
   cursors: Cursors,

@@ -60,9 +60,9 @@ export const shortenQueryRanges = (
 };
 
 /**
- * True if a `rate` or `increase` query is below `min` for a harmless reason: the version had traffic for only part of
- * the query's range, or the updated stable has only part of the traffic so far. `isShortened` is true if the value was
- * queried with a range that was cut to the analysed period.
+ * True if a `rate` or `increase` query is below `min` for a harmless reason. Either the version had traffic for only
+ * part of the query's range, or the updated stable has only part of the traffic so far. `isShortened` is true if the
+ * query's range was cut to the analysed period.
  */
 export const meetsProratedMinimum = (
   rollout: Rollout,
@@ -92,8 +92,8 @@ export const meetsProratedMinimum = (
 const computeRangeCoverage = (elapsed: Ms, range: Ms): number => (range === 0 ? 1 : Math.min(1, elapsed / range));
 
 /**
- * Returns the share of a query's range for which the canary has data. PromQL's `rate` divides by the whole range, but
- * has no data before a new pod's first scrape or after its last, so it reads too low by this factor.
+ * Returns the share of a query's range for which the canary has data. PromQL's `rate` reads too low by this factor. It
+ * divides by the whole range, but has no data before a new pod's first scrape or after its latest.
  */
 const computeCanaryRangeCoverage = (
   { traffic, plan, startedAt }: Rollout,

@@ -23,10 +23,12 @@ const computeTimeForScrapes = ({ timings: { minWindowMs } }: Plan, count: number
 export const getMinRateWindowMs = (plan: Plan): Ms => computeTimeForScrapes(plan, 2);
 
 /**
- * True if a query's window must not contain data from before the current weight. This applies to the first step, before
- * which the canary had no users, and to the last step, which decides for all users. It also applies if the weight is
- * set by adding pods, because new pods have no earlier points. In any other step, the window may start one scrape
- * earlier, as it does for counter metrics.
+ * True if a query's window must not contain data from before the current weight. In other steps, the window may start
+ * one scrape earlier, as it does for counter metrics.
+ *
+ * The canary had no users before the first step, and the last step decides for all users. If the weight is set by
+ * adding pods, the new pods have no earlier points. The return of traffic to the updated stable also needs its own
+ * window.
  */
 const needsWindowWithinStep = ({ steps, abilities }: Plan, hold: HoldStep): boolean =>
   hold === 'return' || hold <= 0 || hold === steps.length - 1 || abilities.unit === 'pods';
@@ -76,8 +78,8 @@ const computeTimeUntilMeasurable = (plan: Plan, hold: HoldStep, metric: MetricSp
   metric.kind === 'measured' ? computeFirstQueryDelay(plan, hold, metric.query) : plan.timings.counterMs;
 
 /**
- * Returns the minimum time that a healthy step lasts: its configured interval, or longer if a metric that can fail the
- * rollout needs more time to measure the new weight.
+ * Returns the minimum time that a healthy step lasts. This is its configured interval, unless a metric that can fail
+ * the rollout needs longer to measure the new weight.
  */
 export const computeMinStepDuration = (plan: Plan, hold: HoldStep): Ms => {
   const configuredMs = hold === 'return' ? plan.timings.returnMs : (plan.steps[hold]?.intervalMs ?? 0);

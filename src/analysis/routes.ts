@@ -6,9 +6,10 @@ export const OTHER_ROUTES = '(other)';
 const MAX_ROUTE_LENGTH = 100;
 
 /**
- * Labels that hold a path template: `uri` of Spring Boot, `handler` of prometheus-fastapi-instrumentator, `path` of
- * starlette_exporter and express-prom-bundle, `url` of Gin and Echo, `endpoint` of Axum, `route` of Ktor, `http_route` of
- * OpenTelemetry. Prometheus renames a label to `exported_…` where the target has one of that name.
+ * The labels that hold a path template in common libraries. Spring Boot uses `uri`, prometheus-fastapi-instrumentator
+ * `handler`, and starlette_exporter and express-prom-bundle `path`. Gin and Echo use `url`, Axum `endpoint`, Ktor
+ * `route`, and OpenTelemetry `http_route`. Prometheus renames a label to `exported_…` if the scrape target has a label
+ * of the same name.
  */
 const PATH_LABELS = ['http_route', 'route', 'uri', 'handler', 'path', 'url', 'endpoint', 'exported_endpoint'];
 /**

@@ -16,16 +16,16 @@ import { REFERENCE_VARIANCE_WEIGHT_KEY, toReferenceKey, VARIANCE_KEYS } from './
 import { scorePoissonExcess } from './poisson.ts';
 
 /**
- * A slowdown matters if latency rises by both the factor `factor` and `ms` milliseconds. A slowdown by the factor
- * `gross` or more can fail the analysis after the pods' short warm-up, without waiting for the long one.
+ * A slowdown matters if latency is multiplied by at least `factor` and also rises by at least `ms` milliseconds. A
+ * slowdown by a factor of `gross` or more can fail the analysis before the pods have fully warmed up.
  */
 export const RELEVANT_SLOWDOWN = { factor: 1.3, ms: 25, gross: 4 } as const;
 /** A slow latency tail only counts as a slowdown if it contains at least this share of the requests. */
 const MIN_TAIL_SHARE = 0.005;
 const MIN_SLOWDOWN_REQUESTS = 5;
 /**
- * The limits at which a slowdown is significant: standard errors for the mean, and log-likelihood ratios for the tail
- * and for the user's bound.
+ * The thresholds at which a slowdown is statistically significant. `errors` is the number of standard errors for the
+ * mean latency. `tail` and `bound` are log-likelihood ratios, for the latency tail and for the user's `bound`.
  */
 const SIGNIFICANCE_LIMITS = { errors: 3, tail: Math.log(1000), bound: Math.log(5) } as const;
 /**
@@ -37,12 +37,12 @@ const MIN_RELATIVE_SPREAD = 0.25;
 export type Slowdown =
   /** The mean latency of both versions, in the histogram's unit. An empty `route` means all routes. */
   | { readonly kind: 'mean'; readonly route: string; readonly subject: number; readonly reference: number }
-  /** Too many requests exceed a latency bound that the reference version stays below. */
+  /** Too many requests exceed a latency bound that the other version's requests stay below. */
   | { readonly kind: 'tail' };
 
 /**
- * The state of a latency slowdown. While the pods may still be `warming` up, it holds the weight but cannot cause a
- * rollback yet.
+ * The state of a latency slowdown. A `warming` slowdown may come from cold pods, so it delays the next step but cannot
+ * cause a rollback. A `lasting` one can.
  */
 export type SlowdownState =
   | { readonly kind: 'none' }
@@ -140,7 +140,7 @@ const listReferenceLatencyBounds = (profile: RouteCounts): readonly number[] =>
   );
 
 /**
- * Detects a slower latency tail: the version under test has more requests above some bound than the reference version
+ * Detects a slower latency tail. The version under test must have more requests above some bound than the other version
  * has above a much lower bound. A small shift across one bucket boundary cannot cause that.
  */
 const findTailLatencySlowdown = (profile: RouteCounts, { factor, minIncrease }: SlowdownThreshold): Slowdown | null => {
@@ -195,7 +195,7 @@ export interface SlowdownContext {
    * to cold pods until the full warm-up time has passed.
    */
   readonly isSameImage: boolean;
-  /** True if the weight has been held for the maximum time. */
+  /** True if a suspect metric has already delayed the next step for the maximum time. */
   readonly isHeldLongEnough: boolean;
 }
 

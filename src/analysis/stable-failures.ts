@@ -12,9 +12,9 @@ const MIN_REQUESTS_FOR_CHECK = 50;
 const NEARLY_ALL_RATIO = 0.9;
 
 /**
- * Reports a metric under which nearly all of stable's requests count as failed, because `failures` selects successes or
- * is swapped with `requests`. A canary that fails every request would then look no worse than stable. `history` covers
- * stable's last minutes, and is null if unavailable.
+ * Reports a metric under which nearly all of stable's requests count as failed. Its `failures` selector then selects
+ * successes, or is swapped with `requests`. A canary that fails every request would look no worse than stable.
+ * `history` covers stable's last minutes, and is null if unavailable.
  */
 export const checkStableFailsNearlyAll = (where: string, history: Sample | null): Finding | null => {
   if (history?.kind !== 'counters') return null;

@@ -59,8 +59,8 @@ const computeOverlapMs = (a: Pick<WeightPeriod, 'from' | 'to'>, b: Pick<WeightPe
   Math.max(0, Math.min(a.to, b.to) - Math.max(a.from, b.from));
 
 /**
- * Estimates a version's requests in part of a weight period. A reading that spans two weights is split in proportion to
- * the traffic that each weight would send.
+ * Estimates a version's requests in a time range with one canary weight. A scrape interval that spans two weights is
+ * split in proportion to the traffic that each weight would send.
  */
 const estimateRequestsInSlice = (
   readings: readonly ScrapeReading[],
@@ -130,8 +130,8 @@ export const countStepTraffic = (rollout: Rollout, spec: EvidenceSpec, metric: M
     stable.length === 0
   )
     return metric;
-  // Counting waits until every ready canary pod has been scraped. New pods get user requests immediately but are first
-  // scraped some seconds later, so the canary would appear to serve too few requests.
+  // Counting waits until every ready canary pod has been scraped. A new pod gets requests some seconds before its first
+  // scrape, so the canary would otherwise appear to serve too few.
   if (computeScrapedPodShare(rollout, metric, 'canary') < 1) return metric;
   const until = Math.min(
     getFullyScrapedUntil(canary, timings.counterMs),

@@ -17,7 +17,10 @@ export type ThresholdResult =
   | { readonly kind: 'failed'; readonly why: string }
   | { readonly kind: 'unknown' };
 
-/** A value equal to a threshold passes. `max-increase` and `max-decrease` need a stable value above zero. */
+/**
+ * Checks a measured value against a metric's thresholds. A value equal to a threshold passes. `max-increase` and
+ * `max-decrease` can only fail if stable's value is above zero.
+ */
 export const checkValueAgainstThresholds = (
   spec: MeasuredSpec,
   canary: number,
@@ -94,9 +97,9 @@ export interface MeasurementCounts {
 const formatVersionValueLabel = (subject: VersionRole): string => `${subject} value`;
 
 /**
- * Applies `failed-checks` as Flagger does: failures are counted over the whole rollout, and the weight is held while a
- * check fails. Unlike in Flagger, the last failure rolls back immediately instead of an interval later, and missing
- * data is not a failed check.
+ * Applies `failed-checks` as Flagger does. Failures are counted over the whole rollout, and the weight is held while a
+ * check fails. Unlike in Flagger, reaching the limit rolls back at once instead of an interval later, and missing data
+ * is not a failed check.
  */
 const evaluateFailedChecks = (
   limit: number,
@@ -171,7 +174,8 @@ const explainOldVersionInQuery = (
 
 /**
  * Explains why a threshold breach by the updated stable is not its fault, or returns null. The breach is excused if the
- * old version was also outside the thresholds and the query still includes it, as when the release is a fix.
+ * old version was also outside the thresholds, and the query still includes its data. This happens when the release is
+ * a fix.
  */
 export const explainInheritedBreach = (rollout: Rollout, spec: MeasuredSpec, now: Ms): string | null => {
   const lastResult = rollout.steps

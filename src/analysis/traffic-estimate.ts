@@ -6,7 +6,7 @@ import { formatCount, formatDuration, formatNumber, formatWeight } from '../util
 import type { Ms } from '../util/units.ts';
 import { listPodIntervals } from './history.ts';
 
-/** A shorter history does not give a reliable request rate. */
+/** Stable's history must be at least this long to give a reliable request rate. */
 const MIN_HISTORY_MS: Ms = 2 * 60_000;
 const MINUTE: Ms = 60_000;
 /** A longer `interval` is only suggested up to this duration, because users would not wait longer. */
@@ -37,8 +37,8 @@ export const checkTrafficIsSufficient = (where: string, history: Sample | null, 
 };
 
 /**
- * Appends the advice to generate requests with `load`. They do not count as user requests, so the metric would still
- * lack data, and the advice includes `on-no-data: ignore`.
+ * Appends the advice to generate requests with the `load` input. The advice includes `on-no-data: ignore`, because
+ * generated requests do not count for the metric, which would still lack data.
  */
 const withLoadAdvice = (advice: string | null, { load }: PlanSpec): string => {
   const prefix = advice === null ? '' : `${advice}. `;

@@ -1,6 +1,6 @@
 // Detects requests that the canary never responds to. An app counts a request when it ends, so a hanging version shows
-// no failures, only fewer requests than its weight should send it. Traffic that bypasses the route also lowers the
-// canary's share, but can be told apart by how that share changes as the weight rises.
+// no failures, only fewer requests than its weight should send it. Traffic that bypasses the router also lowers the
+// canary's share. The two causes differ in how that share changes as the weight rises.
 import type { StepTraffic, TrafficCounts } from '../model/metric.ts';
 import type { Plan } from '../model/plan.ts';
 import type { Signals } from '../model/signals.ts';
@@ -9,9 +9,9 @@ import { ALL_TRAFFIC, type Ms } from '../util/units.ts';
 /** An idle canary is only suspicious once it should have served at least this many requests. */
 const MIN_EXPECTED_REQUESTS = 20;
 /**
- * The canary must serve no users for this share of the step's interval before that is reported. A router may need time
- * to apply a confirmed weight, and clients to open new connections. The limit follows the interval, because users with
- * such delays choose a long one.
+ * The canary must be without user requests for this share of the step's interval before that is reported. A router may
+ * need time to apply a confirmed weight, and clients to open new connections. The limit scales with the interval,
+ * because setups with such delays use a long one.
  */
 const MIN_IDLE_SHARE_OF_INTERVAL = 0.75;
 
@@ -74,9 +74,9 @@ export const findCanaryIdlePeriod = (
 };
 
 /**
- * The response rates that the test for hanging requests considers. `bad` lists the shares of its requests that a
- * hanging canary may respond to. `good` lists the shares that a healthy canary may appear to, which differ from 1
- * because scrapes and weights are not exact.
+ * The response rates that the test for hanging requests considers. `bad` lists the possible rates of a hanging canary.
+ * `good` lists the apparent rates of a healthy canary, which can differ from 1 because scrapes and weights are not
+ * exact.
  */
 const RESPONSE_RATE_HYPOTHESES = { bad: [0.02, 0.1, 0.2, 0.3, 0.4, 0.5, 0.6, 0.7, 0.8], good: [0.95, 1, 1.1] } as const;
 /** The possible shares of all traffic that goes through the router, each with its prior probability. */
@@ -165,8 +165,8 @@ export const findUnansweredRequestEvidence = (
     sumOverSteps(steps, ({ canary }) => canary) >= 0.9 * sumOverSteps(steps, estimateExpectedCanaryRequests)
   )
     return null;
-  // The explanation without hanging requests is given its best-fitting parameters. They are at least as likely as the
-  // true ones, so the evidence against the canary is never overstated.
+  // The null hypothesis, that no requests hang, is given its best-fitting parameters. They are at least as likely as
+  // the true ones, so the evidence against the canary is never overstated.
   const nullLogLikelihood = Math.max(
     ...RESPONSE_RATE_HYPOTHESES.good.flatMap((answers) =>
       ROUTED_SHARE_GRID.map((routedShare) =>

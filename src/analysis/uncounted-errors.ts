@@ -1,5 +1,5 @@
-// Catches a broken canary whose errors the metric's `failures` selector misses, because it names a metric that is not
-// exported or leaves out a status. The 5xx responses among the `requests` series still reveal those errors.
+// Catches a broken canary whose errors the metric's `failures` selector misses. That selector may name a metric that is
+// not exported, or leave out a status. The 5xx responses among the `requests` series still reveal those errors.
 
 import type { UncountedErrors } from '../model/metric.ts';
 import { findPlaceholders } from '../model/placeholders.ts';
@@ -93,8 +93,8 @@ const addUncountedErrors = (
 
 /**
  * Returns a predicate for the series that the `failures` selector excludes on purpose, such as with `code!="503"` or
- * `route="/pay"`. A positive matcher that no series satisfies may be a typo, so it does not count as a deliberate
- * exclusion.
+ * `route="/pay"`. An `=` or `=~` matcher that no series satisfies is ignored, because it may be a typo. Returns null if
+ * `failures` and `requests` use different metrics.
  */
 const buildDeliberateExclusionFilter = (
   spec: CountedSpec,

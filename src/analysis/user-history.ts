@@ -7,13 +7,13 @@ import { listRequestSeries, mapSampleSeries, withAppPodNames } from './new-serie
 import { isProbeRoute, readRouteFromLabels } from './routes.ts';
 
 /**
- * Stable's requests are compared with its expected health probes over windows of this length, which is long enough that
- * rounding the number of probes hardly matters.
+ * Stable's requests are compared with its expected health probes over windows of this length. A window is long enough
+ * that rounding the number of probes hardly matters.
  */
 const PROBE_WINDOW_MS: Ms = 120_000;
 /**
- * An app is still taken to count its health probes if this share of the time windows has fewer requests than expected
- * probes, because the kubelet is sometimes late.
+ * In at most this share of the time windows, an app that counts its health probes may have fewer requests than expected
+ * probes. The allowance exists because the kubelet is sometimes late.
  */
 const MAX_SHORT_WINDOW_SHARE = 0.01;
 /**
@@ -122,7 +122,10 @@ export const detectWhetherScrapesAreCounted = (history: Sample | null, signals: 
 
 const getTotalIncrease = ({ points }: Series): number => (points.at(-1)?.[1] ?? 0) - (points[0]?.[1] ?? 0);
 
-/** Estimates how many of the requests before each point were probes, keyed by the point's time. */
+/**
+ * Estimates how many of the requests between each point and the previous one were health probes. The result is keyed by
+ * the point's time.
+ */
 const estimateProbesPerPoint = (
   { points }: Series,
   probes: readonly CountedProbe[],

@@ -45,8 +45,8 @@ export interface AnalysisContext {
 }
 
 /**
- * A metric with its evidence scores. `odds` decides a hold. `rollbackScore` decides a rollback, and also requires the
- * minimum number of failures.
+ * A metric with its evidence scores. `odds` decides whether the next step is delayed. `rollbackScore` decides a
+ * rollback, and also requires the minimum number of failures.
  */
 export interface ScoredMetric extends MetricInput {
   readonly calibration: Calibration;
@@ -63,12 +63,12 @@ export interface ScoredMetric extends MetricInput {
   readonly rollbackScore: number;
   /**
    * The evidence score without the allowance for failure bursts of an assumed size. It is 0 unless the version under
-   * test fails a large share of its requests, which that allowance could excuse.
+   * test fails a large share of its requests.
    */
   readonly unadjustedScore: number;
   /**
-   * The sequential test in which both versions are, or may be, above the user's `ceiling`. A breach that both versions
-   * share is no reason for a rollback. Null if there is no such test.
+   * The error or latency test in which both versions may be above the user's `ceiling`, or null if there is none. A
+   * breach that both versions share is no reason for a rollback.
    */
   readonly sharedCeilingStream: EvidenceStream | null;
   /**
@@ -292,7 +292,8 @@ const describeCeilingBreach = (
 };
 
 /**
- * Builds the verdict of a metric that neither fails nor holds the weight. It passes, or is pending for lack of data.
+ * Builds the verdict of a metric that neither fails nor delays the next step. The metric passes, or is pending for lack
+ * of data.
  */
 export const buildPassOrPendingVerdict = (
   metric: ScoredMetric,
@@ -319,7 +320,7 @@ export const buildPassOrPendingVerdict = (
   return { kind: 'pass', odds: metric.odds, explanation: `${ratesText}${conclusion}` };
 };
 
-/** Explains why a suspicious metric does not hold the weight by itself. */
+/** Explains why a suspect metric does not delay the next step. */
 const explainWhyWeightIsNotHeld = (otherMetricCount: number, { isHeldLongEnough }: AnalysisContext): string => {
   if (isHeldLongEnough) return 'The maximum hold time has elapsed';
   return `Combined with the other ${otherMetricCount === 1 ? 'metric' : 'metrics'}, it does not hold the weight`;
@@ -384,7 +385,10 @@ const describePassConfidence = (metric: ScoredMetric, context: AnalysisContext):
   return bound === null ? describeTooFewFailures(metric) : formatConfidenceBound(bound, subject);
 };
 
-/** True if the reference version fails at least twice as often, with enough failures to rule out chance. */
+/**
+ * True if the other version fails at least twice as often as the version under test, with enough failures to rule out
+ * chance.
+ */
 const isClearlyBetterThanReference = ({ subject, reference }: Evidence): boolean =>
   reference.failures >= 20 &&
   subject.requests > 0 &&

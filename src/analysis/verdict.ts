@@ -31,8 +31,8 @@ export { formatEvidenceScore } from './verdict-text.ts';
 export const MIN_FAILURES_FOR_ROLLBACK = 3;
 
 /**
- * The rollback and hold thresholds for each value of the `odds` input. `strict` guarantees at most 1 false rollback in
- * 100, and `fast` 1 in 20.
+ * For each value of the `odds` input, the evidence scores at which the canary is rolled back and at which the next step
+ * is delayed. `strict` guarantees at most 1 false rollback in 100, and `fast` 1 in 20.
  */
 export const ODDS_THRESHOLDS = {
   strict: { rollbackOdds: 100, holdOdds: 10 },
@@ -67,8 +67,8 @@ export const getMetricCalibration = ({ metrics }: PlannedAnalysis, name: string)
 
 /**
  * Returns the verdict of each metric that uses the sequential test, in input order. The evidence scores of all metrics
- * except dry-run ones are combined by a weighted mean, which is itself a valid evidence score
- * (https://arxiv.org/abs/1912.06116). A failure or hold is attributed to the metric that contributes the most.
+ * except dry-run ones are combined by a weighted mean. That mean is itself a valid evidence score
+ * (https://arxiv.org/abs/1912.06116). A `failed` or `held` verdict goes to the metric that contributes the most.
  */
 export const analyseMetrics = (inputs: readonly MetricInput[], context: AnalysisContext): readonly MetricVerdict[] => {
   const scoredMetrics = inputs.map((input) => scoreMetricEvidence(input, context));
@@ -152,7 +152,7 @@ const scoreMetricEvidence = (input: MetricInput, context: AnalysisContext): Scor
     streams.toSorted((a, b) => scoreAmountOfFailureData(b, input.spec) - scoreAmountOfFailureData(a, input.spec))[0] ??
     EMPTY_STREAM;
   const slowdown = classifyMetricSlowdown(input, context);
-  // A slowdown that is too small to matter is not evidence, and a slowdown of cold pods can only hold the weight.
+  // A slowdown that is too small to matter is not evidence. A slowdown of cold pods can only delay the next step.
   const capHoldScore = (odds: number): number => (slowdown?.kind === 'none' ? Math.min(1, odds) : odds);
   const capRollbackScore = (odds: number): number =>
     slowdown === null || slowdown.kind === 'lasting' ? odds : Math.min(1, odds);
@@ -184,13 +184,12 @@ const classifyMetricSlowdown = (
 };
 
 /**
- * True if a breach of the user's `ceiling` affects both versions: the version under test is significantly above it, and
- * the reference version was above it over the same time.
+ * True if both versions exceed the user's `ceiling`. The version under test must be significantly above it, and the
+ * other version above it over the same time.
  *
- * A reference version with little traffic may stay below the ceiling by chance. Until the maximum hold time has
- * elapsed, the breach therefore also counts as shared while the version under test is not clearly worse than the
- * reference. Without this rule, a shared incident (8 times the failures for 60s at 10 requests/s) rolled back one of
- * nine good releases.
+ * With little traffic, the other version may stay below the ceiling by chance. Until the maximum hold time has elapsed,
+ * the breach therefore also counts as shared unless the version under test is clearly worse. Without this rule, a
+ * shared incident (8 times the failures for 60s at 10 requests/s) rolled back one of nine good releases.
  */
 const areBothVersionsAboveCeiling = (
   evidence: Evidence,
@@ -217,9 +216,9 @@ const areBothVersionsAboveCeiling = (
 const TOTAL_FAILURE_RATIO = 0.9;
 
 /**
- * True if the canary still fails nearly every request after the maximum hold time. A breach of the `ceiling` that
- * stable shares then stops excusing the canary. If stable also fails every request, only the ceiling can show that the
- * canary does not fix it.
+ * True if the canary still fails nearly every request after the maximum hold time. The `ceiling` then applies to the
+ * canary even if stable exceeds it too. When stable also fails every request, only the ceiling can show that the canary
+ * is no fix.
  */
 const isCanaryStillFailingEverything = (
   { bound, evidence: { subject } }: EvidenceStream,

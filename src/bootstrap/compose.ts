@@ -55,8 +55,8 @@ export const connectToCluster = (
     kubeconfig: settings.kubeconfig,
     context: settings.context,
     environment,
-    // The User-Agent has a hash of the lock holder's id. It distinguishes runs in the API server's audit log without
-    // revealing the id, which proves ownership of the lock.
+    // The User-Agent includes a hash of the lock holder's id, to distinguish runs in the API server's audit log. The id
+    // itself stays secret, because it proves ownership of the lock.
     userAgent: `canary-rollout/${computeShortHash(holder)}`,
     findProxy: (url) => findProxyForUrl(url, environment),
   });
@@ -129,8 +129,8 @@ export const createCommandAdapters = (
     workload: WORKLOADS.find(({ name }) => name === spec.workload) ?? deploymentWorkload,
     workloads: WORKLOADS,
     controllers: EXTERNAL_CONTROLLERS,
-    // The watchdog Job's settings come from the inputs and never from the rollout's saved state, because people who
-    // cannot change the workflow may be able to write that state.
+    // The watchdog Job's settings come from the inputs, and never from the rollout's saved state. People who cannot
+    // change the workflow may still be able to write that state.
     watchdog: createJobWatchdog(spec.watchdog ?? null),
     jobs: spec.jobs ?? [],
     load: createLoadSender(spec.load ?? null, { cluster, http: createHttpClient({ environment: run.environment }) }),

@@ -71,9 +71,8 @@ export const ADAPTER_CATALOG: AdapterCatalog = {
 };
 
 /**
- * Parses the configuration. If it is invalid for a rollout that this action runs itself, it is parsed again as for
- * Flagger or Argo Rollouts. It may still be valid for them, and only the cluster shows whether one of them runs the
- * release.
+ * Parses the configuration. If it is invalid for a rollout that this action runs itself, it is parsed again under the
+ * rules for Flagger and Argo Rollouts. Only the cluster shows whether one of those controllers runs the release.
  */
 export const loadConfiguration = (run: Invocation): ConfigResult => {
   const nativeResult = loadConfigurationForMode(run, 'own');

@@ -1,5 +1,5 @@
-// Uses kubectl or Helm to convert manifests that the built-in parser rejects. The code that parses the configuration
-// cannot run programs, so it is called twice: once to find those manifests, and again with their conversions.
+// Uses kubectl or Helm to convert manifests that the built-in parser rejects. The configuration is parsed twice,
+// because the parser cannot run programs. The first pass finds those manifests, and the second uses their conversions.
 
 import type { ConfigResult } from '../config/read.ts';
 import type { Conversions } from '../kube/manifests/read.ts';

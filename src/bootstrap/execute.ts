@@ -82,8 +82,8 @@ const authoriseAndRunRelease = async (
 
   const cluster = connectToCluster(run, reporting, ids.holder);
   if (!cluster.ok) {
-    // Some configuration errors were deferred, because they do not apply if Flagger or Argo Rollouts runs the release.
-    // Without a cluster connection that cannot be checked, so they are reported now.
+    // Configuration errors that do not apply under Flagger or Argo Rollouts were deferred until the cluster is read.
+    // The connection failed, so they are reported now.
     if (spec.followed?.isKindNamed === false) return toJobResult(buildInvalidConfigRejection(spec.followed.otherwise));
     return toJobResult(buildKubeconfigRejection(cluster.problem));
   }

@@ -39,7 +39,9 @@ export interface Invocation {
   };
   /** The absolute paths that the user passed explicitly on the command line. They may be outside the workspace. */
   readonly namedPaths?: readonly string[];
-  /** Returns the conversion by kubectl or Helm of a manifest that the built-in parser rejects. */
+  /**
+   * Looks up the result of converting a manifest with kubectl or Helm, for a manifest that the built-in parser rejects.
+   */
   readonly findConversions?: FindConversions;
   /** Replaces the default way to connect to the cluster, so that the CLI can apply kubectl's flags. */
   readonly connect?: typeof createClusterClient;

@@ -160,9 +160,8 @@ const createRunNotifier = (
   });
 
 /**
- * Reports to GitHub on a rollout that this job does not run, and returns true if that succeeded without warnings. The
- * job's own reporters cannot be used: they could replace this report with a newer update before sending it, and are not
- * awaited.
+ * Reports to GitHub on a rollout that this job does not run. Returns true if that succeeded without warnings. The job's
+ * own reporters cannot be used, because they are not awaited and could drop this report in favour of a newer one.
  */
 export const reportOtherRollout = async (
   run: Invocation,

@@ -136,7 +136,8 @@ const toWorkspaceRelativePath = (shellPath: string, workspace: string): string =
 const PATH_LIST_INPUTS = ['apply', 'from'];
 
 /**
- * Returns null if the input does not take paths. A value that is not an existing file, such as a glob, stays unchanged.
+ * Converts the paths in a flag's value to paths relative to the workspace. Returns null if the input does not take
+ * paths. A path that does not exist, such as a glob, stays unchanged, except for the output folder `page`.
  */
 const resolveInputPaths = (
   { name, type }: InputDefinition,

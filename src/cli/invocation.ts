@@ -26,8 +26,8 @@ const STYLES_BY_LOG_LEVEL: Partial<Record<JournalEntry['level'], TerminalStyle>>
 };
 
 /**
- * Each warning and headline is printed only once, because `run` also reads the configuration for its plan, and `status
- * --watch` reads it on every poll.
+ * Creates the CLI's log, which prints each warning and one-line notice only once. They would otherwise repeat, because
+ * `run` also reads the configuration for its plan, and `status --watch` reads it on every poll.
  */
 const createTerminalLog = ({ err }: Terminal, name: string, isVerbose: boolean): FrontEndLog => {
   const printedTexts = new Set<string>();
@@ -46,7 +46,7 @@ const createTerminalLog = ({ err }: Terminal, name: string, isVerbose: boolean):
 };
 
 /**
- * The process connects only once, so that a release goes to the cluster that it was planned for, even if the
+ * The CLI connects to the cluster only once. A release then goes to the cluster that it was planned for, even if the
  * kubeconfig's current context changes.
  */
 const createCachedClusterConnector = (
@@ -82,8 +82,8 @@ const readCiJobDetails = (environment: EnvironmentVariables): Partial<RunContext
 };
 
 /**
- * In a GitHub workflow, the CLI has the same context as the action. Elsewhere the actor is the local user, under a name
- * that is not a valid GitHub login, so that it never matches `approvers`.
+ * In a GitHub workflow, the CLI has the same run context as the action. Elsewhere the actor is the local user. That
+ * actor's name is not a valid GitHub login, so that it never matches `approvers`.
  */
 const buildCliRunContext = (environment: EnvironmentVariables, workspace: string): RunContext => {
   const context = readRunContext(environment);

@@ -10,8 +10,8 @@ const REDRAW_INTERVAL_MS = 250;
 const CTRL_C = '\x03';
 
 /**
- * Puts stdin into raw mode until the returned function is called. Typing then cannot corrupt the live view, Ctrl-S and
- * Ctrl-Z cannot stall the rollout, and Ctrl-C does not reach child processes such as Helm.
+ * Puts stdin into raw mode until the returned function is called. Typing then cannot corrupt the live view, and Ctrl-S
+ * and Ctrl-Z cannot stall the rollout. Ctrl-C also does not reach child processes such as Helm.
  */
 export const captureKeyboardInput = ({ terminal, interrupt }: CliContext): (() => void) => {
   if (!terminal.isInteractive) return () => undefined;

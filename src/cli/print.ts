@@ -60,8 +60,8 @@ export const formatTerminalReport = (
 };
 
 /**
- * Saves the full report to a file. The terminal shows all of it only with `--verbose`, and a finished rollout cannot be
- * repeated with that flag, nor can its deleted pods be inspected.
+ * Saves the full report to a file, because the terminal shows all of it only with `--verbose`. A finished rollout
+ * cannot be repeated with that flag, and its deleted pods cannot be inspected.
  */
 export const saveFullReport = async (
   cli: CliContext,

@@ -8,7 +8,10 @@ export interface CliContext {
   readonly name: string;
   /** The inputs from flags, files and the environment, and a cluster connection that applies kubectl's flags. */
   readonly run: Invocation;
-  /** The repository root, or the current directory if it is not in a repository. */
+  /**
+   * The nearest directory, at or above the current one, that has a config file or `.git`. Falls back to the current
+   * directory.
+   */
   readonly workspace: string;
   /** The subcommand's parsed options, keyed by their camel-case names. */
   readonly options: Readonly<Record<string, unknown>>;

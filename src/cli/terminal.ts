@@ -14,7 +14,7 @@ export type Colorize = (style: TerminalStyle, text: string) => string;
 export interface Terminal {
   /** True if stdin and stderr are terminals, so that the user can be prompted. */
   readonly isInteractive: boolean;
-  /** True if stdout and stderr are terminals that can redraw the live view. */
+  /** True if stdout and stderr are terminals that can redraw the live view, and the `CI` variable is not set. */
   readonly isLive: boolean;
   /** Writes a line to stdout, without secrets, control characters or workflow commands. */
   readonly out: (text: string, style?: TerminalStyle) => void;

@@ -1,5 +1,5 @@
-// Implements `run`, `plan` and `rollback` for a Helm chart or a set of manifests: the steps before the pre-flight
-// checks, and releases that need no canary.
+// Implements `run`, `plan` and `rollback` for a Helm chart or a set of manifests. This file covers the steps before the
+// pre-flight checks, and releases that need no canary.
 
 import { withoutAllowedWarnings } from '../findings/allow.ts';
 import { createFinding, type Finding, formatWarningText } from '../findings/finding.ts';
@@ -133,8 +133,8 @@ const checkMovingTags = (deployment: KubeObject | null): readonly Finding[] =>
     );
 
 /**
- * Plans the application's changes, and runs the pre-flight checks on its Deployment if there is anything for a canary
- * to test.
+ * Plans the changes of the Helm chart or the manifests. Runs the pre-flight checks on the Deployment if there is
+ * anything for a canary to test.
  */
 export const runApplicationPreflight = async <Input extends ApplicationInput>(
   input: Input,
@@ -205,7 +205,10 @@ const buildDirectTaskContext = (
   log: createApplicationLogger(input),
 });
 
-/** Creates the namespace if it is among the application's new objects, or if `helm` has `--create-namespace`. */
+/**
+ * Creates the namespace if it is among the new objects of the chart or the manifests, or if `helm` has
+ * `--create-namespace`.
+ */
 export const createNamespaceIfRequested = async (
   input: ApplicationInput,
   release: DirectReleasePlan,
@@ -258,7 +261,10 @@ export const buildDirectPlanOutcome = (
     role: formatRoleYaml(planned.permissions, namespace),
   });
 
-/** Applies all of the application's changes at once. The caller must hold the lock, which this function releases. */
+/**
+ * Applies all changes of the Helm chart or the manifests at once. The caller must hold the lock, which this function
+ * releases.
+ */
 export const runReleaseWithoutCanary = async (
   input: ApplicationInput,
   release: DirectReleasePlan,

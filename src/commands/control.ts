@@ -70,11 +70,11 @@ interface CommandContext {
 }
 
 /**
- * Sends one command to one rollout. If a live run holds the lock, it receives the command and acts within 2s. Otherwise
- * this job takes the lock and reconciles the rollout itself.
+ * Sends one command to one rollout. If a live run holds the lock, that run receives the command and acts within 2s.
+ * Otherwise this job takes the lock and reconciles the rollout itself.
  *
- * If there is no readable state, the command goes to `sendToExternalController`, which returns null unless Flagger or
- * Argo Rollouts owns the workload.
+ * If the state is missing or forbidden, the command goes to `sendToExternalController`. That returns null unless
+ * Flagger or Argo Rollouts owns the workload.
  */
 export const sendRolloutCommand = async (
   controlInput: ControlInput,
@@ -167,8 +167,8 @@ const formatNoRolloutMessage = ({ namespace, deployment }: OpenRollout): string 
   `No rollout of ${namespace}/${deployment} is in progress. To undo a promoted release, run \`command: rollback\``;
 
 /**
- * Returns the reason why the command cannot be passed to the run that holds the lock, or null if it can. Whether the
- * rollout's current phase allows the command is left to that run, because its state is newer than the saved one.
+ * Returns the reason why the command cannot be passed to the run that holds the lock, or null if it can. That run
+ * checks the rollout's phase itself, because its state is newer than the saved one.
  */
 const findHandOverRejectionReason = (commandContext: CommandContext, rollout: Rollout): string | null => {
   const { mayNotSteer, spec } = commandContext.input;

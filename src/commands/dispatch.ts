@@ -40,8 +40,8 @@ export interface Adapters
 }
 
 /**
- * The post step's saved state holds this value instead of a lock holder if Flagger or Argo Rollouts runs the release,
- * because such a release takes no lock.
+ * The state for the post step holds this value instead of a lock holder's id if Flagger or Argo Rollouts runs the
+ * release. No lock is taken in that case.
  */
 const FOLLOWED_RELEASE_HOLDER = 'follows';
 
@@ -163,10 +163,9 @@ const withRoleAdvice = (input: ReleaseCommandInput, namespace: string, result: J
   withApplicationRoleAdvice({ ...input, namespace, now: input.clock.now(), signal: input.cancelled }, result);
 
 /**
- * Adds the missing RBAC permissions that may explain a rejected release. These are the permissions to detect Flagger or
- * Argo Rollouts, or else those for the Helm chart or the manifests.
- *
- * Also warns if no metrics are configured, unless an undetected Flagger or Argo Rollouts may be analysing the canary.
+ * Adds advice on the missing RBAC permissions that may explain a rejected release. These are the permissions to detect
+ * Flagger or Argo Rollouts, or else those for the Helm chart or the manifests. Also warns if no metrics are configured,
+ * unless an undetected Flagger or Argo Rollouts may be analysing the canary.
  */
 const withPermissionAdvice = async (
   host: Host,

@@ -78,8 +78,8 @@ const logTagResolution = ({ log, clock }: ReleaseInput, text: string): void =>
   log({ at: clock.now(), group: 'Resolve the image tag', level: 'info', text });
 
 /**
- * Builds the rejection of a release. A cancelled run is reported as cancelled and not with its findings, because
- * cancelling makes pending API calls fail, which would give misleading findings.
+ * Builds the rejection of a release. A cancelled run is reported as cancelled, without its findings. They would be
+ * misleading, because cancelling makes pending API calls fail.
  */
 const buildRejectedResult = (input: ReleaseInput, findings: readonly Finding[]): JobResult => {
   const subject = buildReleaseSubject(input);
@@ -110,8 +110,8 @@ const buildStableNotPinnedFinding = (input: ReleaseInput, { image }: MovingTag, 
   );
 
 /**
- * Returns a finding if stable cannot safely be pinned to its image digest, which causes a rolling update. That is the
- * case with `until: promotion`, or if stable's update strategy would stop all pods at once.
+ * Returns a finding if stable cannot safely be pinned to its image digest. Pinning causes a rolling update, so the
+ * update strategy must not stop all pods at once. With `until: promotion`, stable must not be changed at all.
  */
 const checkStableCanBePinned = (input: ReleaseInput, { stable }: DigestPullContext, tag: MovingTag): Finding | null => {
   if (input.spec.conduct.until?.kind === 'promotion')
@@ -234,8 +234,8 @@ export const resolveMovingTags = async (input: ReleaseInput): Promise<Result<Res
 };
 
 /**
- * Removes the warning that a tag such as `latest` may hold an unreleased build, if every such tag was resolved and
- * still points to the build that stable runs.
+ * Removes the warning that a tag such as `latest` may hold an unreleased build. The warning stays unless every such tag
+ * was resolved and still points to the build that stable runs.
  */
 export const withoutMovingTagWarning = ({ input, unmoved }: ResolvedTags, result: JobResult): JobResult => {
   const { outcome } = result;

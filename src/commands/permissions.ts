@@ -19,9 +19,9 @@ export const listAllReleasePermissions = async (input: PermissionsInput): Promis
 };
 
 /**
- * Adds a Role with all required RBAC permissions to the rejection of a Helm or manifest release. The chart or manifests
- * are loaded before the pre-flight checks, so the user would otherwise see only the first forbidden request, and not
- * the other missing permissions.
+ * Adds a Role with all required RBAC permissions to the rejection of a Helm or manifest release. The user would
+ * otherwise see only the first forbidden request, because the chart or manifests are loaded before the pre-flight
+ * checks.
  */
 export const withApplicationRoleAdvice = async (input: PermissionsInput, result: JobResult): Promise<JobResult> => {
   const { outcome } = result;

@@ -53,7 +53,7 @@ const LOCK_POLL_INTERVAL_MS = 2_000;
 
 /**
  * Handles a rollout that is already open, based on its state and Lease. If another run controls it, this run waits or
- * is rejected. An orphaned rollout is resumed if it is the same release, and is otherwise ended first.
+ * is rejected. An orphaned rollout of the same release is normally resumed, and any other is ended first.
  */
 export const recoverOpenRollout = async (input: RecoveryInput, subject: ReleaseSubject): Promise<RecoveryResult> => {
   const giveUpAt = input.clock.now() + input.spec.lockWaitMs;
@@ -162,8 +162,8 @@ const chooseTakeoverAction = (input: RecoveryInput, saved: Rollout, isRevertToSt
 };
 
 /**
- * True if this is a later job of the workflow run that started the rollout. Only such a job may continue a rollout that
- * `until` paused, because only it has passed the workflow's approvals or tests.
+ * True if this is a later job of the workflow run that started the rollout. Only a later job may continue a rollout
+ * that `until` paused, because it has passed the workflow's approvals or tests.
  */
 const isLaterJobOfSameRun = (run: RunInfo, originalRun: RunInfo): boolean =>
   originalRun.order === undefined

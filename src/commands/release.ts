@@ -58,7 +58,7 @@ export interface ReleaseInput extends JobDependencies, Pick<TurnInput, 'openStat
   /** Notices about the metrics providers, which only `command: plan` shows. */
   readonly sourceNotices: readonly Finding[];
   readonly store: StateStore;
-  /** The Helm chart or the manifests of an application release. */
+  /** Provides the Helm chart or the manifests of a release with the `helm` or `apply` input. */
   readonly files: Application;
 }
 
@@ -128,7 +128,7 @@ const attemptRelease = async (input: ReleaseInput, earlierRecovery?: RecoveryRes
   const namespace = input.spec.namespace ?? input.cluster.defaultNamespace;
   const subject = buildReleaseSubject(input, namespace);
 
-  // Wait until no other rollout is open, of this Deployment or of another one in the same application.
+  // Wait until no other rollout is open, either of this Deployment or of another one in the same chart or manifests.
   let recovery = earlierRecovery ?? (await recoverEarlierRunsOnce(input));
   if (recovery.kind === 'ended') return recovery.result;
   const otherDeployments = await findOtherDeployments(input, namespace);
@@ -228,15 +228,18 @@ const hasAnotherRolloutStarted = async ({ store }: ReleaseInput): Promise<boolea
 };
 
 type ReleaseLockResult =
-  /** `token` is the lock's fencing token. */
+  /**
+   * `token` identifies this hold of the lock. The run writes it to the objects that it changes, to show which run may
+   * change them.
+   */
   | { readonly kind: 'acquired'; readonly token: string }
   /** Another run got in the way, so the release must wait for it and repeat its checks. */
   | { readonly kind: 'start-over' }
   | { readonly kind: 'rejected'; readonly rejection: RunOutcome };
 
 /**
- * Takes the Deployment's lock. If `turn` is set, the lock is released again when a rollout of another Deployment in the
- * same Helm release or manifests has started or ended since that snapshot.
+ * Takes the Deployment's lock. `turn` is an earlier snapshot of the other Deployments in the same chart or manifests.
+ * If one of their rollouts has started or ended since then, the lock is released again.
  */
 const acquireReleaseLock = async (
   input: ReleaseInput,
@@ -256,7 +259,7 @@ const acquireReleaseLock = async (
   }
   if (lock.rollout !== null) {
     // Another run started a rollout and died or halted during this run's checks. This run must not use that rollout's
-    // plan or fencing tokens.
+    // plan or ownership annotations.
     await input.store.release(true, AbortSignal.timeout(20_000));
     const text = 'Another rollout started in the meantime and is unfinished. Re-run the job to finish it first';
     return { kind: 'rejected', rejection: buildRejection('lock-held', text, subject) };

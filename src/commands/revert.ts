@@ -1,5 +1,5 @@
-// Detects a revert: a release of the version that stable still runs, while another version's rollout is paused at
-// `until: promotion` and waits for the user's own step to deploy it.
+// Detects a revert, which is a release of the version that stable still runs. It applies while another version's
+// rollout is paused at `until: promotion`, waiting for the user's own deploy step.
 
 import type { RunInfo } from '../model/plan.ts';
 import type { Rollout } from '../model/rollout.ts';

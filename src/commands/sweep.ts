@@ -31,8 +31,8 @@ const MAX_CONCURRENT_SWEEPS = 8;
  * Implements `command: sweep`, which recovers orphaned rollouts.
  *
  * If the runner died, the rollout is rolled back, or finished if it is past the point of no return. A paused rollout is
- * analysed over the time since its last poll, and ends when its hold expires. A rollout that a run controls is left
- * alone, as is a halted rollout that still serves its users.
+ * analysed over the time since its last poll, and ends when the `hold` input expires. A rollout that a run
+ * controls is left alone, as is a halted rollout that still serves its users.
  *
  * A sweep never sends a Kubernetes API request that it read from the saved state. It builds every write again from the
  * saved names and kinds.
@@ -78,8 +78,8 @@ const recoverRolloutIfOrphaned = async (input: ControlInput, target: OpenRollout
     const { finishedAt } = initialEntry.rollout;
     const haltedAction = await findHaltedRolloutAction(deps, initialEntry.rollout);
     if (haltedAction === null) return { ...initialEntry, ...HALTED_ENTRY_FIELDS };
-    // The recovery that was chosen for the halted rollout is only carried out if no other run changes that rollout
-    // before this sweep gets the lock.
+    // The recovery that was chosen for the halted rollout applies only if no other run has changed that rollout in the
+    // meantime.
     chooseAction = (saved) => (saved.finishedAt === finishedAt ? haltedAction : chooseSweepAction(saved));
   }
 
@@ -161,8 +161,8 @@ const isStableRunningHotfix = ({ plan, observation }: Rollout, stable: VersionSt
 };
 
 /**
- * Chooses what a sweep does with a rollout that halted during its promotion. It acts only if a command is pending, a
- * hotfix was deployed to stable, or the version that serves the users has no ready pods. Returns null otherwise.
+ * Chooses what a sweep does with a rollout that halted during its promotion. Returns null unless a command is pending,
+ * stable got a hotfix, or the version that serves the users has no ready pods.
  */
 const findHaltedRolloutAction = async (
   input: ControlInput & { readonly store: StateStore },

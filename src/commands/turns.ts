@@ -1,6 +1,6 @@
-// Makes runs for the same Helm release or manifest folder take turns, even if they name different Deployments. Such a
-// run also writes the other runs' Deployments, so it waits while any of them is locked. Each run checks again after
-// taking its own lock, and backs off if another run did the same.
+// Makes runs for the same Helm release or manifest folder take turns, even if they name different Deployments. Each run
+// writes all of those Deployments, so it waits while any of them is locked. It checks again after taking its own lock,
+// and backs off if another run has locked at the same time.
 
 import {
   createObjectRef,
@@ -28,7 +28,7 @@ export interface TurnInput extends Pick<JobDependencies, 'cluster' | 'clock' | '
   readonly openStateStore: (target: OpenRollout) => StateStore;
 }
 
-/** A snapshot of the application's other Deployments, taken when this run was allowed to proceed. */
+/** A snapshot of the other Deployments in the same chart or manifests, taken when this run was allowed to proceed. */
 export interface Turn {
   readonly others: readonly ObjectRef[];
   /**
@@ -113,9 +113,9 @@ const readReleaseRecordFingerprint = async ({ cluster }: TurnInput, others: read
 };
 
 /**
- * Waits until no other Deployment of the application has an open rollout. A live run is waited for up to `timeout`. A
- * paused, halted or orphaned rollout needs manual action, so it is waited for only up to `lock-wait`. On failure, the
- * result explains why this run gave up.
+ * Waits until no other Deployment in the same chart or manifests has an open rollout. A live run is waited for up to
+ * `timeout` or `lock-wait`, whichever is longer. A paused, halted or orphaned rollout needs manual action, so it is
+ * waited for only up to `lock-wait`. On failure, the result explains why this run gave up.
  */
 export const waitForRelatedRollouts = async (
   input: TurnInput,
@@ -160,8 +160,8 @@ export const waitForRelatedRollouts = async (
 };
 
 /**
- * True if no run for another Deployment of the application has started or finished since the snapshot. Otherwise this
- * run's plan may be out of date.
+ * True if no run for another Deployment in the same chart or manifests has started or finished since the snapshot.
+ * Otherwise this run's plan may be out of date.
  */
 export const areRelatedRolloutsUnchanged = async (
   input: TurnInput,
@@ -171,8 +171,8 @@ export const areRelatedRolloutsUnchanged = async (
   (await readReleaseRecordFingerprint(input, others)) === fingerprint;
 
 /**
- * Waits after two runs of one application took their locks at the same time. Each run waits for a different time, by
- * the sort order of its Deployment's name, so that they do not collide again.
+ * Waits after two runs for the same chart or manifests took their locks at the same time. The wait depends on the sort
+ * order of the Deployment's name, so that the runs do not collide again.
  */
 export const backOffAfterLockCollision = async (
   { clock, cancelled, spec }: TurnInput,

@@ -88,8 +88,8 @@ const guessTopLevelKey = (path: string): string | null => {
 };
 
 /**
- * Returns true for an error about `environment`. Such an error can make a command target the wrong rollout, because the
- * intended environment may name a different Deployment than the top level of the config file.
+ * Returns true for a configuration error about `environment`. This error can make a command target the wrong rollout,
+ * because each environment in the config file may name its own Deployment.
  */
 const affectsEnvironmentSelection = ({ file, path }: Position, isInFile: boolean): boolean => {
   const name = isInFile ? (path.split('.')[0] ?? '') : file;

@@ -42,8 +42,8 @@ export interface ConfigFile {
 
 export interface ConfigFileResult {
   /**
-   * The config file's content after its overrides are applied. Null if the file is not valid YAML, lacks the requested
-   * environment, or has `services` of which none is selected.
+   * The config file's content after its overrides are applied. Null if the file is not a valid YAML map of inputs,
+   * lacks the requested environment, or has `services` of which none is selected.
    */
   readonly tree: MapTree | null;
   readonly issues: readonly ConfigFinding[];

@@ -28,7 +28,7 @@ export interface AnnotationOptions {
 }
 
 /**
- * Prints GitHub annotations with the reason why a run did not release, and the next step. Many users read only a run's
+ * Prints GitHub annotations that say why a run did not release and what to do next. Many users read only a run's
  * annotations.
  */
 export const printOutcomeAnnotations = (outcome: RunOutcome, options: AnnotationOptions, print: LinePrinter): void => {
@@ -53,8 +53,8 @@ const UNRELEASED_CHANGE_RULES: readonly string[] = [
 const USE_APPLY_ADVICE = 'To release the whole file, use `apply` instead of `manifest` (docs/guides/apply.md).';
 
 /**
- * Lists the warnings that a successful run left changes in `manifest` unreleased. Only these warnings become GitHub
- * annotations. The run's other warnings appear in the log and the job summary.
+ * Lists the warnings about changes in `manifest` that a successful run did not release. These become GitHub
+ * annotations, while the run's other warnings appear only in the log and the job summary.
  */
 const listUnreleasedChangeFindings = (outcome: RunOutcome): readonly Pick<Finding, 'message' | 'rule'>[] => {
   if (!['promoted', 'paused'].includes(getOutcomeStatus(outcome))) return [];
@@ -74,9 +74,9 @@ const withNextStep = (message: string, nextStepText: string): string =>
 const getNextStepText = (code: ReasonCode): string => getNextStepForReason(code) ?? '';
 
 /**
- * Prints a GitHub annotation for each configuration error, at its position in the config file. An error in an action
- * input has no file position, so the input's name becomes the annotation's title. The message repeats the position,
- * because the job log shows nothing else of an annotation.
+ * Prints a GitHub annotation for each error and warning of a rejected run. An error in the config file is placed at its
+ * line, and an error in an action input gets the input's name as its title. The message repeats the position, because
+ * the job log shows only an annotation's message.
  */
 const printRejectionAnnotations = (outcome: RunOutcome & { readonly kind: 'rejected' }, print: LinePrinter): void => {
   const configFindings = outcome.findings.filter(hasPosition);

@@ -86,8 +86,8 @@ export const ignoreStreamErrors = (streams: readonly NodeJS.EventEmitter[]): voi
 };
 
 /**
- * Logs a warning if the write fails. The runner's files may be gone or its disk full, and that does not change the
- * outcome in the cluster.
+ * Writes one of the runner's files, and only logs a warning if that fails. A missing file or a full disk does not
+ * change the outcome in the cluster.
  */
 export const tryWriteRunnerFile = (log: Pick<ActionLog, 'warning'>, description: string, write: () => void): void => {
   try {

@@ -4,8 +4,8 @@ import type { Plan } from '../../model/plan.ts';
 import type { Ms } from '../../util/units.ts';
 
 /**
- * Returns the metrics provider with delayed time buckets that each step waits for. Returns null if none of its metrics
- * can fail the rollout.
+ * Returns the metrics provider that reports late and in time buckets, and that each step must therefore wait for.
+ * Returns null if no metric of such a provider can fail the rollout.
  */
 export const findAwaitedMetricsProvider = ({ metrics, judgement }: Plan): PlannedProvider | null =>
   judgement.mode === 'dry-run'
@@ -47,8 +47,8 @@ export const describeMissingProviderInputs = (
     : '`store` and its related inputs, with the same `bucket` and `delay` as the release';
 
 /**
- * Returns the metrics provider of the error metrics if all of them use one that reports late, and null otherwise. At a
- * rollback, such a provider has not yet reported the last failed requests.
+ * Returns the error metrics' provider if they all use a provider that reports late, and null otherwise. At a rollback,
+ * that provider has not yet reported the last failed requests.
  */
 export const findDelayedErrorCountProvider = ({ metrics }: Plan): PlannedProvider | null => {
   const counterMetrics = metrics.filter(({ kind }) => kind === 'counted');

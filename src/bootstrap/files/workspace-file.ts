@@ -47,8 +47,8 @@ export const readWorkspaceFile = (workspace: string, path: string, limitKib = DE
 };
 
 /**
- * Decodes a user's file as UTF-8 or UTF-16. Other encodings are rejected, because a non-ASCII letter would be released
- * as `�`. The error is a sentence fragment that does not quote the file.
+ * Decodes a user's file as UTF-8 or UTF-16. Other encodings are rejected, because a non-ASCII letter would reach the
+ * cluster as `�`. The error is a sentence fragment that does not quote the file.
  *
  * In Windows PowerShell 5.1, `>` writes UTF-16 and `Set-Content` writes the ANSI code page:
  * https://learn.microsoft.com/powershell/module/microsoft.powershell.core/about/about_character_encoding

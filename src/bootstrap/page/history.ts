@@ -13,8 +13,8 @@ import { mapInBatches } from '../../util/batches.ts';
 import { asArray } from '../../util/shape.ts';
 
 /**
- * The history is limited because each commit or pull request costs one GitHub API request. Releases share the same
- * limit of 1,000 requests an hour.
+ * The status page's history is limited, because each commit or pull request costs one GitHub API request. Releases draw
+ * on the same quota of 1,000 requests an hour.
  */
 const MAX_HISTORY_COMMITS = 30;
 const MAX_HISTORY_PULL_REQUESTS = 10;

@@ -51,8 +51,8 @@ const getReleaseFromRollout = (
 };
 
 /**
- * Returns the release to record in GitHub for a run without a rollout: a first release, or a run that finds nothing to
- * change. If writing a deployment record failed, re-running the job therefore writes it.
+ * Returns the release to record in GitHub for a first release, or for a run that finds nothing to change. Because of
+ * the latter, re-running a job writes a deployment record that failed earlier.
  */
 const getReleaseWithoutRollout = (outcome: RunOutcome, { place, isKnative }: RecordOptions): FinishedRelease | null => {
   if (outcome.kind !== 'unchanged' && !(outcome.kind === 'first-release' && outcome.status === 'promoted')) return null;
@@ -89,8 +89,8 @@ const buildDeploymentRecord = (
 
 /**
  * Explains why GitHub rejected a deployment record. GitHub also returns 404 for an image that it does not know
- * (github/deployment-tracker 1a3f2f4, pkg/deploymentrecord/client.go). The endpoint is missing from the API
- * descriptions of Enterprise Server 3.17 to 3.19, but is still tried, because a later version may have it.
+ * (github/deployment-tracker 1a3f2f4, pkg/deploymentrecord/client.go). The API descriptions of Enterprise Server 3.17
+ * to 3.19 lack the endpoint. It is still tried there, because a later version may have it.
  */
 const describeDeploymentRecordError = (problem: GitHubProblem, isEnterpriseServer: boolean): string => {
   if (problem.kind !== 'not-found') return describeGitHubProblem(problem, 'artifact-metadata: write');
@@ -132,8 +132,8 @@ const sendDeploymentRecords = async (
 };
 
 /**
- * Creates the reporter that records in GitHub which images run after each rollout that this job finishes. A sweep may
- * finish several rollouts.
+ * Creates the reporter that writes GitHub deployment records for each rollout that this job finishes. The `sweep`
+ * command may finish several rollouts.
  */
 export const createDeploymentRecordReporter = (options: RecordOptions): Reporter => {
   const records = new Map<string, Promise<void>>();

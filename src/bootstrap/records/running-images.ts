@@ -49,8 +49,8 @@ type RunningImagesReader = (
 ) => Promise<CallResult<readonly RunningImage[]>>;
 
 /**
- * Extracts the digest from a container's `imageID`. An id without a repository is the digest of the image's config,
- * which registries do not list, so it returns null.
+ * Extracts the registry digest from a container's `imageID`. Returns null for an id without a repository, which is the
+ * digest of the image's config and is not listed by registries.
  */
 const extractRegistryDigest = (id: string | null): string | null =>
   /@(sha256:[0-9a-f]{64})$/.exec(id ?? '')?.[1] ?? null;

@@ -143,8 +143,8 @@ const withDiscoveredMetrics = async (
       `${choice.value.why} Releases are rejected until stable has request metrics. --without-metrics omits them`,
     );
   if ('metrics' in values) return ok(valuesWithProvider);
-  // The preset's name is taken from the names of the metrics that `preset: auto` found. Metrics derived from the app's
-  // own counter can carry a preset's name too, so that preset is only used if it also returns data.
+  // `preset: auto` names its metrics after the preset that it detected. Metrics from the app's own counter can have
+  // such a name too, so the preset is only written to the config if it returns data.
   let preset = 'auto';
   if (choice.value.hasData && choice.value.preset !== null) {
     const probe = await probeProvider({ ...provider, ...toPresetInput(choice.value.preset) });

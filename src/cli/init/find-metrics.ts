@@ -24,8 +24,8 @@ const toPrometheusAddress = (service: KubeObject): string | null => {
   const port =
     ports.find((servicePort) => servicePort.port === 9090 || String(servicePort.targetPort) === '9090') ??
     ports.find((servicePort) => /^(http-)?web$/.test(servicePort.name ?? ''));
-  // A Service whose name ends in `prometheus` is a Prometheus server even if the name also contains a word such as
-  // `operator`, because the Helm release may be called `prometheus-operator`.
+  // A name that ends in `prometheus` is a server even if it contains a word such as `operator`, because the Helm
+  // release may be called `prometheus-operator`.
   const isServer =
     PROMETHEUS_NAME_PATTERN.test(name) && (name.endsWith('prometheus') || !AUXILIARY_SERVICE_PATTERN.test(name));
   return isServer && port !== undefined ? `service://${namespace}/${name}:${port.port}` : null;
@@ -64,8 +64,8 @@ export const discoverPrometheusAddresses = async (
 
 export type MetricsProbeResult =
   /**
-   * Stable has request metrics. `preset` is the preset whose name `preset: auto` gave to those metrics, or null if
-   * their names match no preset.
+   * Stable has request metrics. `preset` is the preset that `preset: auto` detected, or null if the metrics are not
+   * named after a preset.
    */
   { readonly hasData: true; readonly preset: string | null } | { readonly hasData: false; readonly why: string };
 

@@ -32,9 +32,8 @@ export const isSecretName = (name: string): boolean => {
 };
 
 /**
- * Before a text is searched for secrets, each character of a variable such as `$name` is replaced with this one, so
- * that the variable is not taken for a secret. This only applies to inputs that expand variables. In other inputs,
- * `$name` is ordinary text.
+ * Masks variables such as `$name` during the search for secrets, so that they are not taken for secrets. Each character
+ * of the variable is replaced with this one. This only applies to inputs that expand variables.
  */
 export const VARIABLE_PLACEHOLDER_CHAR = '\uFFFC';
 
@@ -129,8 +128,7 @@ const withMaskedValues = (
 
 /**
  * Selects how a text is searched for secrets. With `labels`, `name=value` is a label or an image, not a secret. With
- * `url`, the whole text is one URL, and its parameter names get the stricter check for credentials that the config file
- * uses.
+ * `url`, the whole text is one URL, and its parameter names are checked as strictly as in the config file.
  */
 export type SecretSyntax = 'text' | 'labels' | 'url';
 

@@ -19,8 +19,8 @@ const isInSystemNamespace = ({ metadata: { namespace = '' } }: KubeObject): bool
   /^kube-|-system$/.test(namespace);
 
 /**
- * Searches the requested namespace, or else the kubeconfig context's. If no namespace was requested and the context's
- * has no match, searches the whole cluster.
+ * Selects the Deployment to release, from the requested namespace or else the kubeconfig context's. If no namespace was
+ * requested and nothing matches there, the whole cluster is searched.
  */
 export const selectDeploymentToRelease = async (
   cli: CliContext,

@@ -57,8 +57,8 @@ const NON_SECRET_KEY_PATTERN =
   /image|tag|repository|registry|digest|version|sha|commit|revision|checksum|host|name|id$|arn/i;
 
 /**
- * A Helm value is a secret if its key has a secret's name. Unless the key is known to be public, any value under
- * `secrets` and any value that looks random is a secret too.
+ * True if a Helm value is a secret, because its key has a name such as `password`. Unless the key is known to be
+ * public, a value also counts if it is under `secrets` or looks random.
  */
 const isSecretHelmValue = (path: string, value: string): boolean => {
   const keys = path.split(/(?<!\\)\./);
