@@ -4,8 +4,8 @@ import type { Cluster } from '../ports/cluster.ts';
 import { formatNameSuggestion } from '../util/name-suggestions.ts';
 
 /**
- * Returns a finding if the namespace is missing, naming the existing ones if they can be listed. Returns null if it
- * exists or cannot be read.
+ * Returns a finding if the namespace is missing, with a suggestion based on the existing namespaces if they can be
+ * listed. Returns null if the namespace exists or cannot be read.
  */
 export const checkNamespaceExists = async (
   cluster: Pick<Cluster, 'read' | 'list'>,

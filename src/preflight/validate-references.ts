@@ -31,7 +31,7 @@ const MAX_CHECKED_REFERENCES = 100;
 type ReferenceLookup = { readonly reference: ConfigReference; readonly response: CallResult<KubeObject> };
 
 /**
- * Checks that the ConfigMaps and Secrets that a pod template references exist. For Secrets, only the metadata is
+ * Checks that every ConfigMap and Secret required by a pod template exists. For Secrets, only the metadata is
  * requested.
  */
 export const checkConfigReferences = async (
@@ -122,8 +122,8 @@ const formatApplyFirstAdvice = ({ file }: Manifest, { line }: ManifestObject): s
   `It is defined in ${file} on line ${line}. Apply it before the release, because only the Deployment is taken from that file.`;
 
 /**
- * If admission rejected a pod because an object is missing, and the manifest defines that object, adds advice with its
- * line in the manifest. This happens for a ServiceAccount or PriorityClass that has not been applied yet.
+ * Adds advice to an admission error about a missing object, if the manifest defines that object. The advice gives the
+ * object's line in the manifest. This happens for a ServiceAccount or PriorityClass that has not been applied yet.
  */
 export const withManifestLocationAdvice = (admissionFinding: Finding, manifest: Manifest | null): Finding => {
   const lowerCaseMessage = admissionFinding.message.toLowerCase();
@@ -207,8 +207,8 @@ export interface TemplateCheckInput {
 }
 
 /**
- * Checks the objects that a pod template references. For a manifest, also checks for pod start problems and for objects
- * that are not released.
+ * Checks the ConfigMaps and Secrets that a pod template references. With the `manifest` input, also checks for settings
+ * that keep pods from starting, and for other objects in the file, which the rollout does not apply.
  */
 export const checkPodTemplate = async (
   { cluster, spec: { manifest }, namespace, signal }: TemplateCheckInput,
@@ -224,8 +224,8 @@ export const checkPodTemplate = async (
 };
 
 /**
- * The RBAC permissions for releases with `manifest`. They are optional, because unreadable references only produce a
- * finding.
+ * The RBAC permissions for checking the Secrets that a `manifest` references. They are optional, because an unreadable
+ * Secret is only reported as not checked.
  */
 export const REFERENCE_PERMISSIONS: readonly Permission[] = [
   {

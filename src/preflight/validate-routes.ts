@@ -16,8 +16,8 @@ import { withPreviewAddress } from './preview.ts';
 import { checkSelectorSwitchInputs, withServiceSelectors } from './selector.ts';
 
 /**
- * Reads the routes and the workload's objects, and completes the target with its preview address and Service selectors.
- * Fails if a read fails or a route does not exist.
+ * Reads the routes and the workload's objects, and adds the canary's preview address and the Services' selectors to the
+ * rollout target. Fails if a read fails or a route does not exist.
  */
 export const readRoutesAndWorkload = async (
   { cluster, workload, refused, signal }: PreflightContext,

@@ -47,8 +47,9 @@ const buildWeightGranularityFinding = (
 };
 
 /**
- * Returns the router's capabilities for these routes. Unless the routes' controller is known to support the router's
- * finest weight increment, the plan uses a coarser increment. A warning is added if that changes a configured weight.
+ * Returns the router's capabilities for these routes, including its weight increment. The increment is coarser unless
+ * the routes' controller is known to support the finest one, or the `allow` input overrides this. Adds a finding if a
+ * configured weight is too fine.
  */
 export const resolveWeightGranularity = async (
   { cluster, spec, signal }: { readonly cluster: Cluster; readonly spec: Spec; readonly signal: AbortSignal },

@@ -1,4 +1,4 @@
-// Validates the workflows in `checks`.
+// Validates the GitHub workflows that the `checks` input names.
 
 import { withoutAllowedWarnings } from '../findings/allow.ts';
 import { createFinding, type Finding, hasErrors } from '../findings/finding.ts';

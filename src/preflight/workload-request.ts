@@ -16,7 +16,10 @@ interface WorkloadRequestInput {
   readonly run: RunInfo;
 }
 
-/** Converts the user's configuration into the request that a workload adapter resolves. */
+/**
+ * Converts the user's configuration into a `WorkloadRequest`, which names the Deployment, the Service and the version
+ * to release.
+ */
 export const buildWorkloadRequest = ({ spec, namespace, rolloutId, run }: WorkloadRequestInput): WorkloadRequest => ({
   rolloutId,
   namespace,

@@ -9,7 +9,10 @@ const OPERATIONS: Readonly<Record<string, (left: number, right: number) => numbe
   '^': (left, right) => left ** right,
 };
 
-/** Evaluates a PromQL expression that consists only of numbers. Returns null if the expression reads any series. */
+/**
+ * Evaluates a PromQL expression that consists only of numbers. Returns null if the expression reads a series, or uses
+ * an unsupported operator or function.
+ */
 export const evaluateConstantExpression = (expression: Expression | undefined): number | null => {
   if (expression?.kind === 'number') return expression.value;
   if (isFunctionCall(expression, 'vector', 'scalar')) return evaluateConstantExpression(expression?.args[0]);

@@ -50,8 +50,8 @@ export type Expression = { readonly args: readonly Expression[] } & (
 const MAX_DEPTH = 300;
 
 /**
- * Returns null if the query is not valid PromQL, for example MetricsQL or a typo. Callers must then draw no conclusions
- * about the query.
+ * Parses a PromQL query. Returns null if it is not valid PromQL, for example MetricsQL or a typo. Callers must then
+ * draw no conclusions about the query.
  */
 export const parsePromql = (query: string): Expression | null => {
   const { top } = parseTreeWithPlaceholders(query);

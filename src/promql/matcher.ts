@@ -10,7 +10,7 @@ export interface LabelMatcher {
   readonly matches: (value: string) => boolean;
 }
 
-/** Throws if the label matcher's regular expression is invalid. */
+/** Compiles a PromQL label matcher into a predicate. Throws if its regular expression is invalid. */
 export const compileLabelMatcher = ({ text, label, operator, value }: Omit<LabelMatcher, 'matches'>): LabelMatcher => {
   const matchesValue =
     operator === '=' || operator === '!=' ? (labelValue: string) => labelValue === value : compileLabelRegex(value);

@@ -8,11 +8,11 @@ import {
 } from './expression.ts';
 
 /**
- * Builds selectors that show whether a version's pods are scraped yet. The query itself may not show this, because its
- * series may only appear with the first error.
+ * Builds selectors that show whether Prometheus scrapes the canary's or stable's pods yet. The query itself may not
+ * show this, because its series may only appear with the first error.
  *
  * Each selector keeps only the query's label matchers that contain placeholders. Selectors for the query's own metrics
- * come first, then those for `up`, which Prometheus writes on every scrape
+ * come first. Those for `up` follow, which Prometheus writes on every scrape
  * (https://prometheus.io/docs/concepts/jobs_instances/).
  */
 export const buildScrapeTargetSelectors = (query: string): readonly string[] => {
@@ -34,8 +34,8 @@ export const buildScrapeTargetSelectors = (query: string): readonly string[] => 
 };
 
 /**
- * True if the query has a fallback such as `… or vector(0)`, which returns a value even before the version's pods are
- * scraped.
+ * True if the query calls `vector()`, as in the fallback `… or vector(0)`. The query then returns a value even before
+ * any pod is scraped.
  */
 export const hasVectorFallback = (query: string): boolean =>
   listSubexpressions(parsePromql(query)).some((part) => isFunctionCall(part, 'vector'));

@@ -49,8 +49,8 @@ export const readPromqlIdentifier = (node: SyntaxNode | null | undefined, query:
   node?.name === 'QuotedLabelName' ? unquotePromqlString(getNodeText(node, query)) : getNodeText(node, query);
 
 /**
- * Parses a selector node. In the result, `name` is the metric name written before or inside the braces, `terms` are the
- * uncompiled matchers, and `naming` is the first `__name__="…"` matcher.
+ * Parses a PromQL selector node. In the result, `name` is the metric name written before or inside the braces. `terms`
+ * are the uncompiled label matchers, and `naming` is the first `__name__="…"` matcher.
  */
 export const parseSelectorNode = (node: SyntaxNode, query: string) => {
   const block = node.getChild('LabelMatchers');
@@ -78,8 +78,8 @@ export const listQuerySelectors = (query: string): readonly SelectorText[] => {
 };
 
 /**
- * Compiles a selector the way Prometheus would, ignoring parentheses and comments around it. On failure, the problem is
- * a clause for use in a message.
+ * Compiles a PromQL selector the way Prometheus would, ignoring parentheses and comments around it. On failure, returns
+ * the reason as a clause for an error message.
  */
 export const compileSelector = (text: string): Result<CompiledSelector, string> => {
   const top = parseSyntaxTree(text);

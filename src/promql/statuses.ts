@@ -65,8 +65,8 @@ export const GRPC_ERROR_PATTERNS = {
 };
 
 /**
- * The bucket and quantile labels of histograms and summaries. All their values exist from the first scrape, so a value
- * that is missing now will not appear later.
+ * The bucket and quantile labels of histograms and summaries. All their values exist from the first scrape, so a
+ * missing value will not appear later.
  */
 export const FIXED_VALUE_LABELS: readonly string[] = ['le', 'quantile'];
 
@@ -128,9 +128,9 @@ const FAILURE_VALUES = [
 ];
 
 /**
- * True if a label matcher selects errors of any kind and no successes, whatever the label's name. A `!=` or `!~`
- * matcher qualifies if it excludes any one spelling of success, such as `200` or `ok`, because a label uses only one
- * spelling.
+ * True if a label matcher selects errors of any kind and no successes. The label can have any name except `le` or
+ * `quantile`. A `!=` or `!~` matcher needs to exclude only one spelling of success, such as `200` or `ok`, because a
+ * label uses only one.
  */
 export const selectsOnlyErrors = (matcher: LabelMatcher): boolean => {
   const { label, operator, matches } = matcher;
@@ -158,17 +158,16 @@ export const excludesServerErrors = (matcher: LabelMatcher): boolean => {
 };
 
 /**
- * True if only failed requests have the label that a failure matcher tests. This holds for OpenTelemetry's
- * `error.type`, which .NET also writes (https://opentelemetry.io/docs/specs/semconv/http/http-metrics/). It is also
- * assumed if the matcher accepts success values such as `200` and `ok`, because that matcher only makes sense if
- * successful requests lack the label.
+ * True if only failed requests have the label that the matcher tests. This holds for OpenTelemetry's `error.type`,
+ * which .NET also writes (https://opentelemetry.io/docs/specs/semconv/http/http-metrics/). It is also assumed if a
+ * matcher for failures accepts `200`, `ok` and `success`. That only makes sense if successful requests lack the label.
  */
 export const isFailureOnlyLabel = ({ label, matches }: LabelMatcher): boolean =>
   /^error[._]type$/.test(label) || ['200', 'ok', 'success'].every(matches);
 
 /**
- * Suggests `code=~"5.."` for `code="5.."`. Returns null unless the matcher compares with a status regex as literal
- * text.
+ * Suggests `code=~"5.."` for `code="5.."`. Returns null unless the matcher uses `=` or `!=` with a value that looks
+ * like a regex of status codes.
  */
 export const suggestRegexMatcher = ({ label, operator, value }: LabelMatcher): string | null => {
   if ((operator !== '=' && operator !== '!=') || !STATUS_REGEX_PATTERN.test(value)) return null;
@@ -214,8 +213,8 @@ const usesOtherGrpcSpelling = (list: readonly string[], values: readonly string[
 };
 
 /**
- * Words that apps use as label values for a failure. A matcher that accepts one of them may match later even on a label
- * that never holds HTTP statuses.
+ * Words that apps use as label values for a failure. A label matcher that accepts one of these words may match later,
+ * even if the label never holds HTTP statuses.
  */
 const FAILURE_WORDS: readonly string[] = [
   'error',
@@ -230,8 +229,8 @@ const FAILURE_WORDS: readonly string[] = [
 ];
 
 /**
- * Predicts whether a matcher can match in the future. `values` are all of the label's current values, none of which
- * match.
+ * Predicts whether a label matcher that selects no series yet can select one later. `values` are all of the label's
+ * current values.
  */
 export const predictFutureMatch = (matcher: LabelMatcher, values: readonly string[]): MatchPrediction => {
   const { label, matches } = matcher;
@@ -260,9 +259,8 @@ export const predictFutureMatch = (matcher: LabelMatcher, values: readonly strin
 };
 
 /**
- * True if a matcher's value contains a word, such as `timeout`, but not `5xx`. Such a matcher may match later even if
- * the label has only status codes so far, because apps report a reason instead of a status for a request without a
- * response.
+ * True if a label matcher's value contains a word, such as `timeout`, but not `5xx`. The word may appear later even on
+ * a label that has only status codes so far. Apps report a reason instead of a status when a request gets no response.
  */
 const hasWordValue = ({ value }: LabelMatcher): boolean => /[a-wyz]{2}/i.test(value);
 

@@ -27,14 +27,15 @@ const WRAPPER_NODES = ['ParenExpr', 'MatrixSelector', 'OffsetExpr', 'StepInvaria
 const ARITHMETIC_NODES = ['Add', 'Sub', 'Mul', 'Div'];
 
 /**
- * Rewrites a query so that a version with requests but no failures returns 0.
+ * Rewrites a query so that it returns 0 for a canary or stable that has requests but no failures. Returns null if no
+ * part of the query counts only failures, or if it already has a fallback.
  *
- * An error series only appears with the first failure, so `sum(rate(r{code=~"5.."}[1m])) / sum(rate(r[1m]))` is empty
- * both for a version that never failed and for one that is not scraped. The same expression over all status codes
- * distinguishes the two cases. Each part that counts failures therefore becomes `(PART or 0 * PART over all codes)`,
- * which is still empty if there is no data at all. Labels are matched by PromQL's rules.
+ * An error series only appears with the first failure. `sum(rate(r{code=~"5.."}[1m])) / sum(rate(r[1m]))` is therefore
+ * empty both when nothing failed and when the pods are not scraped. The same expression over all status codes
+ * distinguishes the two cases.
  *
- * Returns null if no part counts only failures, or if the query already has a fallback.
+ * Each part that counts failures becomes `(PART or 0 * PART over all codes)`, which is still empty if there is no data
+ * at all. Labels are matched by PromQL's rules.
  */
 export const zeroFillErrorSeries = (query: string): ZeroFilledQuery | null => {
   const top = parseSyntaxTree(query);
@@ -83,8 +84,9 @@ const toAnyStatusSelector = (text: string): { readonly text: string; readonly di
 };
 
 /**
- * Finds the part of a query that counts failures, such as `sum(rate(…))`, by walking up from a failure selector to the
- * first arithmetic operator or to the whole query. Returns null if that part would not be 0 when nothing fails.
+ * Finds the part of a query that counts failures, such as `sum(rate(…))`. It walks up from a selector for failed
+ * requests to the first arithmetic operator, or to the whole query. Returns null if that part would not be 0 when
+ * nothing fails.
  */
 const findErrorCountExpression = (selector: SyntaxNode): SyntaxNode | null => {
   let node = selector;
@@ -118,7 +120,7 @@ const isZeroPreservingCall = (node: SyntaxNode): boolean =>
   );
 
 /**
- * True if a query expects the selector to match no series, because it has a fallback or tests for the selector's
+ * True if a query can handle the selector matching no series, because it has a fallback or tests for the selector's
  * absence.
  */
 export const toleratesEmptySelector = (

@@ -14,9 +14,12 @@ import { SCRAPE_ROUND_INTERVAL_MS } from './scrape/rounds.ts';
 type ProviderByMetric = Map<string, MetricsProvider>;
 
 /**
- * Takes each counter from the app's pods if they have it, then from the router's pods, then from Prometheus. The choice
- * is made in pre-flight, or at the first sample of a resumed rollout. It is final, because points from two providers
- * cannot be mixed. Expressions and history always come from Prometheus.
+ * Combines pod scrapers and Prometheus into one metrics provider. Each counter comes from the app's pods if they expose
+ * it, otherwise from the router's pods, otherwise from Prometheus. PromQL expressions and history always come from
+ * Prometheus.
+ *
+ * The choice is made in pre-flight, or at the first sample of a resumed rollout. It is final, because points from two
+ * providers cannot be mixed.
  */
 export const combineMetricsProviders = (
   pods: readonly PodSource[],
@@ -92,13 +95,13 @@ const chooseProvidersBySampling = async (
 interface PodDiscoveryResult {
   readonly findings: readonly Finding[];
   readonly notices: readonly Finding[];
-  /** The queries that no pod source can serve. */
+  /** The queries that cannot be answered by scraping pods directly. */
   readonly unassignedQueries: readonly BoundQuery[];
-  /** The findings that explain why the pod sources cannot serve a metric, by metric name. */
+  /** The findings that explain why a metric cannot be scraped directly from pods, by metric name. */
   readonly findingsByMissingMetric: ReadonlyMap<string, readonly Finding[]>;
   /**
-   * The metrics that were assigned to no provider although the pods expose them, because they have an error that the
-   * user must accept in `allow`.
+   * The pod scraper to fall back on for each metric that the pods expose, but with an error finding. It is used if no
+   * other provider has the metric, and the user must then accept the error in `allow`.
    */
   readonly fallbackByMetric: ReadonlyMap<string, FallbackPodSource>;
   readonly intervalMs: Ms | null;
@@ -120,8 +123,8 @@ const checkAllProviders = async (
   queries: readonly BoundQuery[],
   signal: AbortSignal,
 ): Promise<ProviderCheckResult> => {
-  // The providers that were chosen earlier for these metrics are forgotten. A preset tries several queries under one
-  // metric name, and each query needs its own choice.
+  // Forget the providers chosen earlier for these metrics. A metrics preset tries several queries under one metric
+  // name, and each query needs its own choice.
   for (const { metric } of queries) providerByMetric.delete(metric);
   const podDiscovery = await discoverMetricsOnPods(pods, providerByMetric, queries, signal);
   const { unassignedQueries, findingsByMissingMetric, fallbackByMetric } = podDiscovery;
@@ -181,7 +184,7 @@ const discoverMetricsOnPods = async (
     const discovery = await source.discover(batch, signal);
     const intervalMs = discovery.scrapeIntervalMs ?? SCRAPE_ROUND_INTERVAL_MS;
     findings.push(...discovery.podFindings);
-    // A metric that has an error on these pods, such as a missing status label, is not assigned to them. The next
+    // A metric is not scraped from these pods if it has an error there, such as a missing status label. The next
     // provider, such as the router's pods or Prometheus, may have usable data.
     const isUsable = ({ isExposed, findings: metricFindings }: MetricDiscovery): boolean =>
       isExposed && !metricFindings.some(({ severity }) => severity === 'error');
@@ -228,7 +231,10 @@ const buildScrapeFallbackFinding = ({ metric }: BoundQuery): Finding =>
     'The direct pod scrape does not provide this metric. It is read from Prometheus, which discovers new pods later.',
   );
 
-/** Prometheus is polled at the same interval as when it is the only provider. */
+/**
+ * How often Prometheus is polled for counters while pods are also scraped directly. It is the same as when Prometheus
+ * is the only provider.
+ */
 const PROMETHEUS_POLL_INTERVAL_MS: Ms = 5_000;
 /** A tolerance for timers that fire slightly early. */
 const TIMER_SLACK_MS: Ms = 250;

@@ -53,7 +53,10 @@ export const parsePrometheusExposition = (text: string): Result<readonly Exposit
 
 const GAUGE_TYPE_LINE = /^[ \t]*#[ \t]+TYPE[ \t]+"?([^\s"]{1,500})"?[ \t]+gauge[ \t]*$/;
 
-/** `split` is avoided, because a response made only of line breaks would allocate millions of strings at once. */
+/**
+ * Yields the lines of a text one at a time. `split` is avoided, because a response made only of line breaks would
+ * allocate millions of strings at once.
+ */
 function* iterateLines(text: string): Generator<string> {
   for (let from = 0; from < text.length; ) {
     const to = text.indexOf('\n', from);

@@ -83,8 +83,8 @@ const buildPodProxyPermission = (): Permission => ({
 });
 
 /**
- * Builds the notices for `command: plan` that scraping pods may need `get` on `pods/proxy`, an RBAC permission that
- * allows more than the action uses.
+ * Builds notices for `command: plan` that scraping pods may need `get` on `pods/proxy`. That RBAC permission allows
+ * more than the action uses.
  */
 export const listMetricsProviderNotices = (
   { scrape, scrapeRouter }: SourcesSpec,

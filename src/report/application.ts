@@ -1,4 +1,4 @@
-// Reports on the other resources that a whole-application release changes in addition to the Deployment.
+// Reports on the resources that a release with the `helm` or `apply` input changes in addition to the Deployment.
 import { describeApplicationChanges, type PlannedApplication } from '../model/application.ts';
 import { buildReportSection, type ReportSection } from './document.ts';
 import { inlineCode, inlineText, inlineTextToMarkdown, messageToInlineText } from './inline.ts';

@@ -6,13 +6,19 @@ import { truncateWithEllipsis } from './escape.ts';
 import { type InlineText, inlineCode, inlineText, inlineTextToMarkdown, messageToInlineText } from './inline.ts';
 import { formatUtcTimeToSecond } from './numbers.ts';
 
-/** If a rollout received very many commands, only the first and the last ones are listed. */
+/**
+ * If a rollout received more commands, such as `pause` or `abort`, than fit in a report, only the first and the last
+ * ones are listed.
+ */
 const LEADING_COMMANDS_SHOWN = 10;
 const TRAILING_COMMANDS_SHOWN = 40;
 const MAX_ACTOR_LENGTH = 120;
 const MAX_REFUSAL_LENGTH = 300;
 
-/** Lists every command that reached the rollout, with its time, its sender and the reason if it was refused. */
+/**
+ * Lists the commands that the rollout received, such as `pause` or `abort`. Each line has the time, the sender, and the
+ * reason if the command was refused.
+ */
 export const buildCommandAuditSection = ({ asked: commands, startedAt }: Rollout): ReportSection | null => {
   const lines = commands.map((command) => formatCommandAuditLine(command, startedAt));
   const omittedCount = commands.length - LEADING_COMMANDS_SHOWN - TRAILING_COMMANDS_SHOWN;
@@ -28,6 +34,9 @@ const formatCommandAuditLine = ({ at, name, by, refused }: RecordedCommand, star
   return `- ${inlineTextToMarkdown(inlineText`${formatUtcTimeToSecond(at, startedAt)}: ${inlineCode(name)} by ${formatCommandActor(by)}: ${result}`)}`;
 };
 
-/** Returns the sender's name as the command states it. A command that was written with kubectl has no sender. */
+/**
+ * Formats the name of a command's sender. A command that was sent with kubectl has no sender, so a generic phrase is
+ * used.
+ */
 export const formatCommandActor = (by: string | null): string =>
   by === null ? 'someone with cluster access' : truncateWithEllipsis(by, MAX_ACTOR_LENGTH);

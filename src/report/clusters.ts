@@ -38,7 +38,10 @@ export const toReportSubject = (rollout: Rollout): ReportSubject => ({
   rollout,
 });
 
-/** Returns null for a plan or a control command, because neither has a release status. */
+/**
+ * Returns the status of the release in one cluster. Returns null for `command: plan` and for commands such as `pause`,
+ * which have no release status.
+ */
 export const getClusterReleaseStatus = (subject: ReportSubject): ClusterReleaseStatus | null => {
   if (subject.kind === 'running') {
     const { phase, undoes, waits } = subject.rollout;
@@ -139,9 +142,9 @@ interface SharedCommentContent {
 }
 
 /**
- * Renders a pull request comment that several jobs share, without its hidden marker. The text depends only on the rows
- * and not on the time, so every job renders the same text. If it is too long, rows lose their descriptions, but no row
- * is dropped.
+ * Renders a pull request comment that several jobs share, without the hidden HTML comment that identifies it. The text
+ * depends only on the table rows and not on the time, so every job renders the same text. If it is too long, rows lose
+ * their descriptions, but no row is dropped.
  */
 export const renderSharedStatusComment = ({
   headline,

@@ -1,4 +1,4 @@
-// Builds the `kubectl` commands and control hints that reports show.
+// Builds the `kubectl` commands that reports show, and the hints on how to pause, promote or abort a rollout.
 import { COMMAND_ANNOTATION } from '../kube/objects/command-annotation.ts';
 import { buildStateObjectName } from '../kube/objects/state-name.ts';
 import type { CommandName } from '../model/command.ts';
@@ -16,7 +16,8 @@ export const isShellSafeResourceName = (name: string): boolean => /^[a-z0-9]([a-
 const isShellSafeWord = (word: string): boolean => /^[A-Za-z0-9._:/@=-]{1,512}$/.test(word) && !word.startsWith('-');
 
 /**
- * Builds the `kubectl annotate` line that sends a command without GitHub. Returns null if a name is not safe to paste.
+ * Builds the `kubectl annotate` line that sends a command such as `abort` to a rollout, without GitHub. Returns null if
+ * a name is not safe to paste into a shell.
  */
 export const buildKubectlAnnotateCommand = (target: Target, command: CommandName): string | null => {
   const { namespace, deployment, rolloutId } = target;

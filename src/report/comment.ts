@@ -66,15 +66,15 @@ export interface ReportOptions {
 }
 
 /**
- * Renders the pull request comment with collapsed details, in at most 64,000 characters. The hidden marker is not
- * included.
+ * Renders the pull request comment with collapsed details, in at most 64,000 characters. The hidden HTML comment that
+ * identifies it is not included.
  */
 export const renderPullRequestComment = (subject: ReportSubject, options: ReportOptions): string =>
   renderReportDocument(buildReportDocument(subject, options), 'folded', COMMENT_SIZE_LIMIT);
 
 /**
- * Renders the job summary and the report file. They have the comment's text with expanded details, in at most 900,000
- * bytes.
+ * Renders the job summary and the report file, in at most 900,000 bytes. They have the text of the pull request
+ * comment, with its details expanded.
  */
 export const renderJobSummary = (subject: ReportSubject, options: ReportOptions): string =>
   renderReportDocument(buildReportDocument(subject, options), 'unfolded', SUMMARY_SIZE_LIMIT);
@@ -118,7 +118,7 @@ const renderNextStepAdvice = (reason: ReasonCode): string | null => {
     : inlineTextToMarkdown(inlineText`${boldText(inlineText`What to do next`)}: ${messageToInlineText(advice)}.`);
 };
 
-/** Builds the report for a release without a canary. Only pods that never became ready are listed. */
+/** Builds the report for a first release, which has no canary. Only pods that never became ready are listed. */
 const buildFirstReleaseSections = (
   { findings, role, subject, status, reason, application }: ReportSubject & { readonly kind: 'first-release' },
   { pods, podLines }: ReportOptions,

@@ -12,8 +12,8 @@ const LEVEL_PREFIXES: Readonly<Record<JournalEntry['level'], string>> = {
 };
 
 /**
- * Formats a journal entry as time, level and message, so that it is readable without colour. Any further lines are
- * indented below the first.
+ * Formats a log entry as time, level and message, so that it is readable without colour. Any further lines are indented
+ * below the first.
  */
 export const formatJournalEntryLines = (entry: JournalEntry): readonly string[] => {
   const [first = '', ...rest] = revealInvisibleCharacters(entry.text)

@@ -153,7 +153,8 @@ const describeMetricSettings = (spec: MetricSpec, judgement: PlannedAnalysis): I
 };
 
 /**
- * Describes a metric's test settings, which were fixed before the first request, and the history that they come from.
+ * Describes the settings of a metric's statistical test, and the history of stable from which they were derived. They
+ * were fixed before the canary's first request.
  */
 const describeSequentialTestSettings = (spec: EvidenceSpec, judgement: PlannedAnalysis): InlineText => {
   const { phi, tolerance, bounds, history, learns } = getMetricCalibration(judgement, spec.name);

@@ -49,8 +49,10 @@ const toHtmlEntity = (character: string): string => `&#${character.codePointAt(0
 
 /**
  * Escapes a text as one line of Markdown that renders literally, in paragraphs and in table cells. HTML entities are
- * used because they never form Markdown structure (CommonMark 0.31 §2.5). GitHub finds mentions and issue numbers after
- * rendering, when escapes are gone. A zero-width space in `@`, `#` and `://` therefore prevents pings and links.
+ * used because they never form Markdown structure (CommonMark 0.31 §2.5).
+ *
+ * GitHub finds mentions and issue numbers after rendering, when escapes are gone. A zero-width space is therefore added
+ * to `@`, `#` and `://`, which prevents pings and links.
  */
 export const escapeMarkdownText = (text: string, limit = MAX_INLINE_LENGTH): string =>
   toSafeSingleLine(text, limit).replace(MARKDOWN_SPECIAL_PATTERN, (match) => {

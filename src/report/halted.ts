@@ -43,8 +43,8 @@ const formatAutoscalerValue = (value: Json): InlineText =>
   value === null ? inlineText`unset` : inlineCode(JSON.stringify(value));
 
 /**
- * States that the autoscaler stays pinned until the rollout ends, with its original values. Returns null if there is no
- * autoscaler.
+ * States that the autoscaler keeps the values that the rollout set until it ends, and lists the original values.
+ * Returns null if there is no autoscaler.
  */
 const describePinnedAutoscaler = ({ plan: { target } }: Rollout): InlineText | null => {
   const { autoscaler } = target;
@@ -57,7 +57,7 @@ const describePinnedAutoscaler = ({ plan: { target } }: Rollout): InlineText | n
   return inlineText`${kind} ${inlineCode(name)} stays pinned until the rollout ends: ${joinInlineText(fields, ', ')}.`;
 };
 
-/** Notes that the autoscaler stays pinned while a rollout is paused without a running job. */
+/** Notes that the rollout's changes to the autoscaler stay in place while it is paused without a running job. */
 export const renderPausedAutoscalerNote = (rollout: Rollout): string | null => {
   const line = rollout.phase === 'left' ? describePinnedAutoscaler(rollout) : null;
   return line === null ? null : inlineTextToMarkdown(line);
@@ -161,7 +161,10 @@ const listAdviceBeforeStableUpdate = (rollout: Rollout): readonly InlineText[] =
     : inlineText`After fixing the cause, run a job with ${inlineCode('command: sweep')}, or rerun the workflow. Both return the remaining traffic to stable and ${describeCanaryCleanup(rollout.plan.target, 'several')}.`,
 ];
 
-/** Lists how to finish or undo a rollout that halted after the point of no return, depending on the cause. */
+/**
+ * Lists how to finish or undo a rollout that halted after automatic rollback stopped being available. The advice
+ * depends on the cause.
+ */
 const listAdviceAfterStableUpdate = (rollout: Rollout): readonly InlineText[] => {
   const { from, to } = formatOldAndNewVersion(rollout.plan);
   const promote = inlineText`a job with ${inlineCode('command: promote')} and ${inlineCode(`deployment: ${rollout.plan.target.deployment}`)} (with the cluster and metrics inputs of the release)`;
@@ -249,7 +252,8 @@ const renderRecoveryCommandBlocks = (rollout: Rollout): readonly string[] => {
 };
 
 /**
- * Returns null if any command of the group is not safe to paste, because an incomplete procedure is worse than none.
+ * Joins shell commands under a title comment. Returns null if there are none, or if any is not safe to paste, because
+ * an incomplete procedure is worse than none.
  */
 const formatShellCommandGroup = (title: string, commands: readonly (string | null)[]): string | null =>
   commands.length === 0 || commands.includes(null) ? null : [`# ${title}`, ...commands].join('\n');
@@ -280,7 +284,10 @@ const buildInspectCommands = (target: Target): readonly (string | null)[] => {
 const appendYamlOutputFlag = (command: string | null): string | null =>
   command === null ? null : `${command} -o yaml`;
 
-/** The user's own canary Deployment is never deleted. Its images and replicas are restored instead. */
+/**
+ * Builds the kubectl commands that restore the images and replicas of a canary Deployment that the user provided. That
+ * Deployment is never deleted.
+ */
 const buildCanaryRestoreCommands = (
   target: Target,
   { images, replicas }: ExistingCanary,
@@ -301,8 +308,8 @@ const buildRevertStableGroup = (rollout: Rollout): string | null =>
 
 const buildManualUndoGroups = (rollout: Rollout): readonly (string | null)[] => {
   const revertStableGroup = buildRevertStableGroup(rollout);
-  // Without a command that first reverts stable, no undo commands are offered. The others would delete the canary while
-  // it is the only version that serves traffic.
+  // Without a command that first reverts stable, no undo commands are offered. The other commands would delete the
+  // canary while it is the only version that serves traffic.
   if (revertStableGroup === null && !isStableStillOnOldVersion(rollout)) return [];
   const { target } = rollout.plan;
   return [

@@ -61,8 +61,8 @@ const areCanaryCountsIncomplete = (
   sumMatchingRouteCounts(counts?.canary ?? {}, isClientAbortStatus) > 0;
 
 /**
- * Returns the canary's failed requests, from the counter metric with the most failures. Returns null if no metric
- * counts requests.
+ * Returns the canary's request and failure counts, from the counter metric with the most failures. Returns null if the
+ * canary got traffic but no metric counts requests.
  */
 export const computeCanaryHarm = (rollout: Rollout): CanaryHarm | null => {
   if (rollout.traffic.firstAt === null) return { requests: 0, failures: 0, isLowerBound: false, unanswered: null };

@@ -51,8 +51,8 @@ import {
 } from './subject.ts';
 
 /**
- * Describes at which weight and after how long an external controller's release ended. If no job saw it end, both are
- * unknown.
+ * Describes at which weight and after how long a release by Flagger or Argo Rollouts ended. Returns an empty string if
+ * no job saw it end, because both are then unknown.
  */
 const describeControllerReleaseEnd = (rollout: Rollout, now: Ms): string => {
   if (rollout.followed?.wasWatched !== true) return '';
@@ -69,8 +69,8 @@ const buildControllerHeadline = (rollout: Rollout, now: Ms, workflowMetricCause:
   const name = formatDeploymentInCluster(plan.target.deployment, plan.run.cluster);
   const { to } = formatOldAndNewVersion(plan);
   const title = plan.engine?.title ?? '';
-  // The metric's name alone does not show that one of the workflow's own metrics failed, because a check of Flagger or
-  // Argo Rollouts may have the same name.
+  // The name alone does not show that a metric from the workflow failed. A check of Flagger or Argo Rollouts may have
+  // the same name.
   const isWorkflowMetric =
     reason !== followed?.standing.reason &&
     reason?.code === 'metric-failed' &&
@@ -101,7 +101,7 @@ const buildControllerHeadline = (rollout: Rollout, now: Ms, workflowMetricCause:
   }
 };
 
-/** Returns the most important problem to fix before the release, or null if there is none. */
+/** Returns the plan's most important warning as a clause for the headline, or null if there is none. */
 const findMainPlanWarning = ({ plan, foresight, findings }: PlanDetails): string | null => {
   const { placebo = null, metrics = [] } = foresight ?? {};
   const decidingMetrics = metrics.filter(({ dryRun }) => !dryRun);
@@ -126,8 +126,8 @@ const RISK_TEXTS: Readonly<Record<RollbackCause, string>> = {
 };
 
 /**
- * Finds the rollback that a pre-flight warning predicts, and prefers a certain rollback to a possible one. A possible
- * rollback by a metric is ignored if all metrics are in dry-run mode.
+ * Finds the rollback that a pre-flight warning predicts, preferring a certain rollback to a possible one. A rollback
+ * that a metric might cause is ignored if all metrics are in dry-run mode.
  */
 const findPredictedRollback = ({ plan, findings }: PlanDetails): RollbackRisk | null => {
   const decidingMetrics = plan.judgement.mode === 'dry-run' ? [] : plan.metrics.filter(({ dryRun }) => !dryRun);
@@ -244,7 +244,7 @@ const buildProgressingHeadline = (rollout: Rollout, now: Ms): InlineText => {
 
 const isMetricUnanalysed = ({ verdict }: StepMetric): boolean => verdict === 'pending' || verdict === 'ignored';
 
-/** The canary is never called healthy before there is data to support that. */
+/** Describes the canary's health for the headline. It is never called healthy before there is data to support that. */
 const describeCanaryHealth = (rollout: Rollout): string => {
   const metrics = getLatestStepRecord(rollout)?.metrics ?? [];
   if (rollout.load?.answeredAt != null && metrics.every(isMetricUnanalysed)) return 'healthy under load so far';
@@ -366,7 +366,10 @@ const formatSkippedStepsSuffix = (rollout: Rollout): string => {
   return count === 1 ? ' · 1 step was skipped' : ` · ${count} steps were skipped`;
 };
 
-/** Builds the headline of a rollout that waits for a person. Its health is only known up to the end of the last job. */
+/**
+ * Builds the headline of a paused rollout that no job is running. The canary's health is only known up to the end of
+ * the last job.
+ */
 const buildPausedHeadline = (rollout: Rollout, now: Ms): InlineText => {
   const deployment = formatPlanDeployment(rollout.plan);
   const { to } = formatOldAndNewVersion(rollout.plan);
@@ -401,7 +404,10 @@ const describeTrafficSplit = (rollout: Rollout): InlineText => {
   return inlineText`${formatWeight(weight)} of traffic on ${to}, the rest on ${describeStableVersion(rollout)}`;
 };
 
-/** Describes the version that stable's users get. During an in-place update, stable runs both versions. */
+/**
+ * Describes the version that stable's users get. During its rolling update, stable runs both the old and the new
+ * version.
+ */
 const describeStableVersion = (rollout: Rollout): InlineText => {
   if (rollout.committedAt === null || !isStableUpdatedUnderTraffic(rollout.plan) || isStableStillOnOldVersion(rollout))
     return formatOldAndNewVersion(rollout.plan).from;

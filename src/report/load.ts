@@ -1,4 +1,4 @@
-// Describes the generated requests of `load` in the plan, the report and the `result` output.
+// Describes the requests that the `load` input generates, for the plan, the report and the `result` output.
 import { sumLoadCounts } from '../analysis/load.ts';
 import { formatFailureRates } from '../analysis/verdict-text.ts';
 import { formatLoadMetricName, formatLoadRequest, LOAD_SIGNALS, type LoadSignal } from '../model/load.ts';
@@ -33,13 +33,19 @@ const LOAD_FAILURE_TEXTS: Readonly<Record<LoadSignal, string>> = {
   size: 'response bodies are empty or much smaller',
 };
 
-/** Describes a failed `load` signal for the headline. Returns null if the metric does not belong to `load`. */
+/**
+ * Describes for the headline why the requests that `load` generates failed the analysis: errors, latency or body size.
+ * Returns null if the metric does not belong to `load`.
+ */
 export const describeLoadFailure = (metric: string): InlineText | null => {
   const signal = LOAD_SIGNALS.find((candidate) => formatLoadMetricName(candidate) === metric);
   return signal === undefined ? null : inlineText`${LOAD_FAILURE_TEXTS[signal]} (${inlineCode(metric)})`;
 };
 
-/** Describes the responses to generated requests over the whole rollout, with one line for each signal. */
+/**
+ * Describes the responses to generated requests over the whole rollout, with one line each for errors, latency and body
+ * size.
+ */
 export const describeLoadResults = ({ load }: Rollout): readonly InlineText[] =>
   LOAD_SIGNALS.flatMap((signal) => {
     const totals = load === undefined ? null : sumLoadCounts(load, signal);

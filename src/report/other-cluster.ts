@@ -2,8 +2,8 @@ import { buildReportSection, type ReportSection } from './document.ts';
 import { type InlineText, inlineCode, inlineLink, inlineText, inlineTextToMarkdown, joinInlineText } from './inline.ts';
 
 /**
- * Identifies the comment or commit status that a release of the same Deployment in another cluster has posted, when
- * neither cluster has a name. A recreated namespace also counts as another cluster.
+ * Identifies a comment or commit status that was posted for the same Deployment in another cluster, when neither
+ * cluster has a name. A recreated namespace also counts as another cluster.
  */
 export type OtherClusterReport = {
   /** The namespace and name of the Deployment, such as `shop/checkout`. */

@@ -1,12 +1,12 @@
-// Report text for an outage in which stable has no ready pod, and the router needs one to reach either stable or the
+// Report text for an outage in which stable has no ready pod. Some routers need one to reach either stable or the
 // canary.
 import type { Rollout } from '../model/rollout.ts';
 import { describeStableRequirement, findUnmetStableRequirement } from '../model/serving.ts';
 import { type InlineText, inlineText, messageToInlineText } from './inline.ts';
 
 /**
- * Summarises an outage caused by an unready stable, as a clause for the headline. Returns null if the last poll showed
- * no such outage.
+ * Summarises an outage caused by stable having no ready pod, as a clause for the headline. Returns null if the last
+ * poll showed no such outage.
  */
 export const summariseStableOutage = (rollout: Rollout): InlineText | null => {
   const requirement = findUnmetStableRequirement(rollout);
@@ -16,7 +16,7 @@ export const summariseStableOutage = (rollout: Rollout): InlineText | null => {
 };
 
 /**
- * Explains an outage caused by an unready stable, with its cause and the fix. Returns null if the last poll showed no
+ * Explains an outage caused by stable having no ready pod, and how to fix it. Returns null if the last poll showed no
  * such outage.
  */
 export const explainStableOutage = (rollout: Rollout): InlineText | null => {

@@ -134,7 +134,10 @@ export const buildControlCommandHeadline = (
   return inlineText`⚪ ${name}${linkWorkflowRunsInMessage(reason.text.replace(/\.$/, ''), now)}`;
 };
 
-/** If a rollout's saved state cannot be read, the cluster name of the current run is used. */
+/**
+ * Formats a rollout's Deployment and cluster name. If its saved state cannot be read, the cluster name of the current
+ * run is used.
+ */
 const formatRolloutEntryName = ({ deployment, rollout }: RolloutEntry, cluster: string | null): InlineText =>
   formatDeploymentInCluster(deployment, rollout === null ? cluster : rollout.plan.run.cluster);
 

@@ -71,8 +71,8 @@ type MetricWithoutHistory = Exclude<MetricForecast, MetricPowerAnalysis>;
 const hasMetricHistory = (metric: MetricForecast): metric is MetricWithHistory => metric.kind === 'known';
 
 /**
- * Reports the forecast from stable's history: false positives, the regressions that each step detects, the harm done by
- * a canary that fails every request, and suggested changes.
+ * Builds the plan's forecast from stable's history. It covers false positives, the regressions that each step detects,
+ * the cost of a canary that fails every request, and suggested changes.
  */
 const buildForecastSections = (plan: Plan, forecast: Forecast | null): readonly (ReportSection | null)[] => {
   if (forecast === null) return [];
@@ -289,8 +289,8 @@ const describeForecastAdvice = (plan: Plan, advice: ForecastAdvice): InlineText 
 };
 
 /**
- * Formats the suggestion to lengthen the steps: a single `interval` value if all steps have the same interval, and
- * otherwise a factor by which to multiply each.
+ * Formats the suggestion to lengthen the steps. It is a single `interval` value if all steps have the same interval,
+ * and otherwise a factor by which to multiply each.
  */
 const formatLongerIntervalSetting = (
   { steps }: Plan,
@@ -305,7 +305,9 @@ const formatLongerIntervalSetting = (
 /** Formats a duration in the syntax of the action's inputs, such as `90s` or `3m`. */
 const formatDurationAsInput = (ms: Ms): string => (ms % 60_000 === 0 ? `${ms / 60_000}m` : `${Math.ceil(ms / 1000)}s`);
 
-/** Rounds the history's length, so that 59m45s of samples reads as the 1h that was queried. */
+/**
+ * Rounds the length of stable's metric history for display, so that 59m45s of samples reads as the 1h that was queried.
+ */
 const formatHistoryLength = (ms: Ms): string => {
   let unitMs = 1_000;
   if (ms >= 30 * 60_000) unitMs = 5 * 60_000;
@@ -346,7 +348,9 @@ const buildQueriesAndThresholdsSection = ({ metrics, target, judgement }: Plan):
 
 const formatExactPercent = (ratio: number): string => `${roundOffFloatError(100 * ratio)}%`;
 
-/** Thresholds are not rounded for display, so that the plan shows exactly the numbers that are compared. */
+/**
+ * Describes a metric's thresholds. They are not rounded, so that the plan shows exactly the numbers that are compared.
+ */
 const describeThresholdLimits = (metric: MeasuredSpec): InlineText[] => {
   const { min, max, maxIncrease, maxDecrease, written } = metric;
   const formatLimit = (key: 'min' | 'max', value: number): InlineText => {
@@ -404,8 +408,8 @@ const fillKnownPlaceholders = (query: string, names: Readonly<Record<string, str
 const PREFLIGHT_POLLS = 2;
 
 /**
- * Formats how long a step really takes once the metrics provider's delay is added, to be shown after the step's
- * interval. Empty if the step does not wait for a provider.
+ * Formats how long a step really takes once the metrics provider's delay is added. The text follows the step's
+ * interval, and is empty if the step does not wait for a provider.
  */
 const formatProviderDelaySuffix = (plan: Plan, step: number): string => {
   if (computeMinHoldForProviderDelay(plan, step) === 0) return '';
@@ -521,7 +525,7 @@ const describeInPlacePromotion = (plan: Plan): InlineText | null => {
   return inlineText`After the last step stable is updated in place, by its own rolling update, while the canary keeps ${formatWeight(lastStep.weight)} (${inlineCode('promote-at: last-step')}).`;
 };
 
-/** Describes where `until` ends the job. Returns null if the job runs the whole rollout. */
+/** Describes where the `until` input ends the job. Returns null if the job runs the whole rollout. */
 const describePlannedJobEnd = (plan: Plan): InlineText | null => {
   const { until, holdMs } = plan.conduct;
   if (until === null) return null;
@@ -558,7 +562,7 @@ const renderPlannedStepsTable = (plan: Plan): string => {
     {
       title: 'Canary pods',
       align: 'right',
-      // The pod count is omitted if Knative or an external controller decides how many pods each version has.
+      // The pod count is omitted if Knative, Flagger or Argo Rollouts decides how many pods canary and stable have.
       isShown: getWorkloadKind(plan.target).updatesStable && plan.engine === undefined,
       cell: (step) => inlineText`${step.canaryReplicas}`,
     },

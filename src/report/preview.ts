@@ -16,7 +16,8 @@ const describeCohortAnalysis = (cohort: Cohort): InlineText =>
   inlineText`The cohort is every request with ${describeCohortMatcher(cohort)} (${inlineCode('match')}). A cohort is not a random sample, so its metrics are shown but only a total failure triggers a rollback.`;
 
 /**
- * Describes which requests get the new version before other users. Returns null if the plan has no preview or cohort.
+ * Describes which requests get the new version before other users, by header or cookie. Returns null if neither
+ * `preview` nor `match` is set.
  */
 export const describePlannedPreview = ({ target: { preview } }: Plan): InlineText | null => {
   if (preview === undefined) return null;
@@ -25,13 +26,16 @@ export const describePlannedPreview = ({ target: { preview } }: Plan): InlineTex
     : inlineText`Starting before the first step, requests with ${describeCohortMatcher(preview.cohort)} get the new version (${inlineCode('preview')}). ${describePreviewAnalysis(preview.own !== null)}`;
 };
 
-/** A preview also stays available while a rollout is paused without a running job. */
+/**
+ * True if requests with the preview header or cookie reach the canary. That also holds while the rollout is paused
+ * without a running job.
+ */
 const isPreviewAvailable = ({ phase, traffic }: Rollout): boolean =>
   ['preparing', 'progressing', 'promoting', 'left'].includes(phase) && traffic.verified?.cohort != null;
 
 /**
- * Explains how to try the new version while its preview is available, or how a cohort is analysed. Returns null if
- * neither applies.
+ * Explains how to try the new version with the `preview` header or cookie, or how the requests selected by `match` are
+ * analysed. Returns null if neither applies.
  */
 export const renderPreviewInstructions = (rollout: Rollout): string | null => {
   const { preview } = rollout.plan.target;

@@ -21,8 +21,8 @@ const MAX_GENERATED_NAME_PREFIX = 58;
 const MAX_TEMPLATE_HASH_LENGTH = 10;
 
 /**
- * Builds a regex for the names of one version's pods. The canary's pods are gone when the report is read, so its
- * queries match them by this pattern. Stable's regex does not match the canary's pods.
+ * Builds a regex for the names of the canary's or stable's pods. The report's queries use it, because the canary's pods
+ * are gone when the report is read. Stable's regex does not match the canary's pods.
  */
 const buildPodNameRegex = (target: Target, version: VersionRole): string => {
   const name = version === 'canary' ? target.canaryDeployment : (target.succeeds?.stable ?? target.deployment);
@@ -73,7 +73,10 @@ const QUERY_TITLES: Readonly<Record<MetricSpec['kind'], string>> = {
   measured: 'value',
 };
 
-/** Builds one query for each version, or a single query if both are the same. */
+/**
+ * Builds a metric's queries for pasting into Prometheus: one each for canary and stable, or a single query if both are
+ * the same.
+ */
 export const buildPastableQueries = (metric: MetricSpec, target: Target): readonly string[] => {
   const [canary, stable] = VERSION_ROLES.map((version) => {
     const values = {

@@ -66,8 +66,8 @@ const countRouteNonSuccesses: RouteCounter = (counts, route) =>
   );
 
 /**
- * Describes the HTTP routes on which the canary fails more than stable, worst first. A route is listed if the canary's
- * errors exceed twice the number expected at stable's error rate by at least `minExcess`.
+ * Describes the HTTP routes on which the canary fails more than stable, worst first. To be listed, a route needs at
+ * least `minExcess` more errors than twice the number expected at stable's error rate.
  */
 const describeWorstRoutes = (
   { canary, stable }: CountsByVersion,
@@ -121,8 +121,8 @@ const formatTruncatedRouteList = (routes: readonly InlineText[]): InlineText => 
 };
 
 /**
- * Describes the routes on which the metric that caused a rollback is worse. Returns null if no metric failed, or if it
- * is a threshold metric.
+ * Describes the HTTP routes on which the metric that caused a rollback is worse. Returns null if no metric failed, or
+ * if it is a `query` metric with thresholds.
  */
 export const describeAffectedRoutes = ({ reason, plan, metrics }: Rollout): InlineText | null => {
   const spec = plan.metrics.find(({ name }) => name === reason?.metric);
@@ -270,7 +270,10 @@ const warnIfCanaryServedTooMany = (
     : inlineText`⚠️ The canary served ${formatServedVersusExpected(excess.answered, excess.due)}${excess.where}. A single client with a keep-alive connection may have caused the failures.`;
 };
 
-/** Reports the responses from the first preset error metric, and the latency from the first latency metric. */
+/**
+ * Builds the report section on status codes, routes and latency. They come from the first error-rate metric of a
+ * preset, and from the first latency metric.
+ */
 export const buildResponseBreakdownSection = (rollout: Rollout): ReportSection | null => {
   if (rollout.finishedAt === null) return null;
   const metricsWithCounts = rollout.plan.metrics.flatMap((spec) => {

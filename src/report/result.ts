@@ -27,7 +27,7 @@ export interface ResultJson {
     readonly deployment: string;
     /** The `cluster-name` input of the run that started the rollout. Unset if that run had none. */
     readonly cluster?: string;
-    /** The external controller that ran the release. Unset if this action ran it. */
+    /** The controller that ran the release, Flagger or Argo Rollouts. Unset if this action ran it. */
     readonly engine?: string;
     readonly routes: readonly string[];
     readonly fromImages: readonly string[];
@@ -55,7 +55,10 @@ export interface ResultJson {
   readonly load?: readonly ResultLoad[];
   /** Every open rollout that was found. Only set for `status` and `sweep`. */
   readonly rollouts?: readonly ResultRollout[];
-  /** The forecast from stable's history. Only set for `plan`, and null if no metric uses the sequential test. */
+  /**
+   * The forecast from stable's history. Only set for `command: plan`, and null if there is no error-rate or latency
+   * metric to forecast, or with `route: selector`.
+   */
   readonly foresight?: ResultForecast | null;
 }
 
@@ -266,8 +269,8 @@ export const buildResultOutput = (
 };
 
 /**
- * The reason codes for which the `result` output has a `rollouts` list. A command that was handed to another run omits
- * the list, because an empty one would mean that no rollout is open.
+ * The reason codes for which the `result` output has a `rollouts` list. A command that was passed on to another run
+ * omits the list, because an empty one would mean that no rollout is open.
  */
 const REASONS_WITH_ROLLOUT_LIST: ReadonlySet<string> = new Set(['listed', 'swept', 'sweep-failed']);
 
@@ -286,8 +289,8 @@ export const OUTPUT_NAMES = [
 export type ActionOutputs = Readonly<Record<(typeof OUTPUT_NAMES)[number], string>>;
 
 /**
- * A step also counts as completed if the job paused after its full interval. Such a step has not passed yet, because it
- * is analysed again when the rollout resumes.
+ * True if a step passed, or if the job paused after the step's full interval. In that case the step has not passed yet,
+ * because it is analysed again when the rollout resumes.
  */
 const isStepCompleted = ({ verdict, heldMs, intervalMs }: StepRecord, status: ReleaseStatus): boolean =>
   verdict === 'passed' || (status === 'paused' && verdict === 'running' && heldMs >= intervalMs);

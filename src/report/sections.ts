@@ -35,7 +35,10 @@ import {
   isStableOnNewVersion,
 } from './subject.ts';
 
-/** Describes each wait of an open rollout: its reason, its deadline, and who can end it and how. */
+/**
+ * Describes everything that an open rollout is waiting for, such as an approval or metric data. Each line gives the
+ * reason, any deadline, and who can end the wait.
+ */
 const describeRolloutWaits = (rollout: Rollout, now: Ms): readonly InlineText[] => {
   if (rollout.phase === 'left') return describePausedRollout(rollout, now);
   if (rollout.phase !== 'progressing') return [];
@@ -66,7 +69,10 @@ const describeWaitDetails = (rollout: Rollout, wait: Wait, isInHeadline: boolean
   }
 };
 
-/** Describes whether the analysis continues during a wait. Before the first weight, there is no traffic to analyse. */
+/**
+ * Describes whether the analysis continues during a pause or a wait for approval. Before the first weight, there is no
+ * traffic to analyse.
+ */
 const describeAnalysisDuringWait = (rollout: Rollout): string => {
   if (isCountingCohortTraffic(rollout) && rollout.traffic.wanted.cohort !== null)
     return 'The cohort stays on the new version, and a total failure still triggers a rollback.';
@@ -190,7 +196,10 @@ const formatRolloutTimeSpan = (rollout: Rollout, now: Ms): string => {
   return `since ${formatUtcTimeToMinute(startedAt, now)} (${formatDuration(getRolloutElapsedMs(rollout, now))}${betweenJobsNote})${remainingText}`;
 };
 
-/** Sums the step intervals that remain. Returns null if the rollout's end does not depend on intervals alone. */
+/**
+ * Estimates the rollout's remaining time from the remaining step intervals, plus the analysis of the updated stable.
+ * Returns null if the rollout is not in its steps, or waits for a person.
+ */
 const estimateRemainingRolloutMs = (rollout: Rollout): Ms | null => {
   // The remaining time cannot be estimated while the rollout is paused or waiting for approval.
   const isWaitingForPerson = rollout.waits.some(({ kind }) => kind === 'paused' || kind === 'approval');

@@ -20,8 +20,8 @@ export const findReportedRollout = (subject: ReportSubject): Rollout | null =>
   subject.kind === 'running' || subject.kind === 'finished' ? subject.rollout : null;
 
 /**
- * A rollout or plan keeps the cluster name that it started with. Without one, `configuredName` applies. Returns null if
- * the cluster has no name.
+ * Returns the cluster name that the rollout or plan started with. `configuredName` is used only if there is no rollout
+ * or plan. Returns null if the cluster has no name.
  */
 export const resolveReportClusterName = (subject: ReportSubject, configuredName: string | null): string | null => {
   const plan = subject.kind === 'planned' ? subject.details.plan : findReportedRollout(subject)?.plan;
@@ -163,7 +163,7 @@ export const findMostUrgentWait = (waits: readonly Wait[]): Wait | null =>
 const ABORT_REASON_CODES: ReadonlySet<string> = new Set(['cancelled', 'aborted-by-user']);
 export const wasRolloutAborted = (rollout: Rollout): boolean => ABORT_REASON_CODES.has(rollout.reason?.code ?? '');
 
-/** Returns the time at which a pause expires and the rollout is rolled back. */
+/** Returns the time at which a pause expires, according to the `hold` input. */
 export const getPauseDeadline = (rollout: Rollout, since: Ms): Ms => since + rollout.plan.conduct.holdMs;
 export const getApprovalDeadline = (rollout: Rollout, since: Ms): Ms => since + rollout.plan.conduct.approval.timeoutMs;
 
@@ -188,8 +188,7 @@ const hasExpectedImages = (
 
 /**
  * True if stable was last seen fully rolled out with every image that the canary was analysed with. A release of the
- * whole pod template may keep the same images, so in that case stable's template must also differ from its original
- * one.
+ * whole pod template may keep the same images. In that case stable's template must also differ from its original one.
  */
 export const isStableOnNewVersion = (rollout: Rollout): boolean => {
   const { observation, plan } = rollout;
@@ -209,7 +208,10 @@ export const isStableStillOnOldVersion = ({ observation, plan }: Rollout): boole
 export const isLatencyMetric = (specs: readonly MetricSpec[], name: string | null): boolean =>
   specs.find((spec) => spec.name === name)?.kind === 'latency';
 
-/** Describes the traffic that a step sends to the canary in addition to its weight: a cohort or mirrored requests. */
+/**
+ * Describes the traffic that a step sends to the canary in addition to its weight: requests selected by `match`, or
+ * mirrored requests.
+ */
 export const formatCohortOrMirrorSuffix = ({ mirror = 0, match }: Partial<PlannedStep>): string => {
   if (match === true) return ', the cohort';
   return mirror === 0 ? '' : `, ${formatWeight(mirror)} mirrored`;

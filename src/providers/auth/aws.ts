@@ -124,8 +124,8 @@ const assumeRoleFromEnvironment = async (auth: RegionalAuth, deps: AuthDependenc
 };
 
 /**
- * Logs in with the configured IAM role. Without one, it re-assumes the role behind the job's AWS keys if the job is
- * allowed to, and otherwise uses those keys as they are.
+ * Creates the function that logs in to AWS with the configured IAM role. If no role is configured, it re-assumes the
+ * role behind the job's AWS keys. If the job may not do that, it uses those keys as they are.
  */
 export const createAwsLogin = (spec: AwsAuth, deps: AuthDependencies): (() => Promise<LoginResult>) => {
   const region =

@@ -49,7 +49,8 @@ const findAzureCliAccount = (deps: AuthDependencies): UnknownRecord =>
     }) ?? {};
 
 /**
- * The job's azure/login takes precedence over environment variables, which may describe the runner pod's own identity.
+ * Finds the Azure client ID and tenant ID. The job's azure/login takes precedence over environment variables, which may
+ * describe the runner pod's own identity.
  */
 const resolveAzureIdentity = (auth: AzureAuth, deps: AuthDependencies): AzureIdentity | null => {
   const account = findAzureCliAccount(deps);

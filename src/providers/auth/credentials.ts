@@ -11,7 +11,7 @@ export interface AuthDependencies {
   readonly http: Http;
   readonly clock: Pick<Clock, 'now'>;
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** Returns null if the file cannot be read. */
+  /** Reads a file. Returns null if it cannot be read. */
   readonly readFile: (path: string) => string | null;
   /** Registers secrets for masking in logs. Each secret is masked before it is used. */
   readonly mask: (secrets: readonly string[]) => void;
@@ -75,16 +75,16 @@ export const buildFormPostRequest = (url: string, fields: Readonly<Record<string
 });
 
 /**
- * Sends a login request and returns the body of an HTTP 200 response. `advice` is appended to errors 400 to 404. Failed
- * requests are retried, because requesting a token twice is harmless.
+ * Sends a login request and returns the body of an HTTP 200 response. `advice` is appended to the error message for
+ * HTTP 400 to 404. Failed requests are retried, because requesting a token twice is harmless.
  */
 export const fetchLoginResponseBody = async (
   { http }: AuthDependencies,
   { method, url, headers, body }: AuthRequest,
   advice: string,
 ): Promise<Result<string, string>> => {
-  // The login request gets its own abort signal. Several queries may be waiting for the same login, so cancelling one
-  // of them must not cancel it.
+  // The login request gets its own abort signal, because several queries may be waiting for it. Cancelling one query
+  // must not cancel the login.
   const signal = new AbortController().signal;
   const options = {
     headers,

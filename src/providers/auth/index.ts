@@ -19,8 +19,8 @@ export interface Authenticators {
 }
 
 /**
- * Partial quotes of a secret are redacted only for this many of the newest secrets, because searching for them is
- * expensive. Older secrets are redacted only where they appear whole.
+ * The number of newest secrets that are also redacted where a response quotes only part of them. That search is
+ * expensive, so older secrets are redacted only where they appear whole.
  */
 const MAX_FRAGMENT_REDACTED_SECRETS = 16;
 /**
@@ -42,8 +42,8 @@ export const createAuthenticators = (baseDeps: AuthDependencies): Authenticators
     for (const secret of newSecrets) secrets.add(secret);
     baseDeps.mask(newSecrets);
   };
-  // Redacts only exact occurrences of secrets. Searching for parts of every secret would be too expensive: a response
-  // may be megabytes long, and during a cloud outage a new OIDC token is added every few seconds.
+  // Redacts only exact occurrences of secrets, because searching for parts of every secret would be too expensive. A
+  // response may be megabytes long, and during a cloud outage a new OIDC token is added every few seconds.
   const redactWholeSecrets = (text: string): string => {
     let redactedText = text;
     for (const secret of secrets) {
@@ -78,8 +78,8 @@ const EXPIRING_TOKEN_ADVICE =
   'use a longer-lived token. On AWS, Google Cloud and Azure, replace the header with the cloud login input, which refreshes its credentials';
 
 /**
- * Reports the expiry of each token in an `Authorization` header. A JWT states its expiry, and a Google access token,
- * recognised by its `ya29.` prefix, is assumed to last an hour.
+ * Wraps an HTTP client so that it reports the expiry of tokens in `Authorization` headers. A JWT states its expiry. A
+ * Google access token, recognised by its `ya29.` prefix, is assumed to last an hour.
  */
 const withTokenExpiryTracking = (
   { http, clock }: AuthDependencies,
@@ -117,7 +117,10 @@ interface HttpCall {
   readonly options: HttpOptions;
 }
 
-/** If the caller times out, the login continues in the background so that the next caller can use it. */
+/**
+ * Waits for a cloud login until the request times out or is cancelled. The login then continues in the background, so
+ * that the next request can use it.
+ */
 const waitForLogin = (login: () => Promise<LoginResult>, { signal, timeoutMs }: HttpOptions): Promise<LoginResult> =>
   new Promise((resolve) => {
     const finish = (result: LoginResult): void => {

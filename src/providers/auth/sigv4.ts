@@ -16,7 +16,7 @@ export interface SigningScope {
 type NameValuePair = readonly [name: string, value: string];
 
 const ALGORITHM = 'AWS4-HMAC-SHA256';
-/** Only these headers are signed, because proxies may change any other header. */
+/** AWS SigV4 signatures cover only these headers, because proxies may change any other header. */
 const SIGNED_HEADER_NAME = /^(?:host|content-type|x-amz-.*)$/;
 
 const computeSha256Hex = (text: string): string => createHash('sha256').update(text).digest('hex');

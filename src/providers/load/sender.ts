@@ -23,9 +23,11 @@ const hasSameLoadRequests = ({ requests }: PlannedLoad, jobSpec: LoadSpec): bool
   );
 
 /**
- * Names the `load` inputs that this job must set before it sends a saved plan's load requests, or returns null. The
- * saved plan is untrusted, so on its own it may only cause GET or HEAD requests to the app's own pods, as for `checks`.
- * Any other method, a URL or headers must be confirmed by this job's inputs.
+ * Names the `load` inputs that this job lacks for sending the load requests of a saved rollout. Returns null if none is
+ * missing.
+ *
+ * The saved state is untrusted, so on its own it may only cause GET or HEAD requests to the app's own pods, as for
+ * `checks`. Any other method, a URL or headers must be confirmed by this job's inputs.
  */
 const describeMissingLoadInputs = (load: PlannedLoad, jobSpec: LoadSpec | null): string | null => {
   const needsNoInputs =

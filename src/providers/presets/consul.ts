@@ -2,9 +2,12 @@ import type { Preset } from '../../ports/preset.ts';
 import { buildEnvoyClusterQueries } from './envoy-cluster.ts';
 
 /**
- * Consul configures its Envoy proxies to extract these labels from their cluster names: github.com/hashicorp/consul
- * 1.22.0, command/connect/envoy/bootstrap_config.go (resourceTagSpecifiers). The namespace is a Consul namespace. It
- * equals the Kubernetes namespace if namespaces are mirrored, and is `default` without Consul Enterprise.
+ * Builds the label matchers for a Service in Consul's Envoy metrics. Consul configures its proxies to extract these
+ * labels from their cluster names: github.com/hashicorp/consul 1.22.0, command/connect/envoy/bootstrap_config.go
+ * (resourceTagSpecifiers).
+ *
+ * `namespace` is a Consul namespace. It equals the Kubernetes namespace if namespaces are mirrored, and is `default`
+ * without Consul Enterprise.
  */
 const buildConsulClusterMatchers = (namespace: string): string =>
   `consul_destination_service="{{service}}", consul_destination_namespace="${namespace}"`;

@@ -10,8 +10,8 @@ import { otelPreset } from './otel.ts';
 import { traefikPreset } from './traefik.ts';
 
 /**
- * All presets, in the order that `auto` tries them. Routers come first because they see failures that never reach a
- * pod. New presets go last, so that existing workflows keep the one they detected.
+ * All metrics presets, in the order that `preset: auto` tries them. Routers generally come first, because they see
+ * failures that never reach a pod. New presets go last, so that existing workflows keep the one they detected.
  */
 export const PRESETS: readonly Preset[] = [
   traefikPreset,

@@ -30,8 +30,9 @@ const buildIstioVariant = (
 };
 
 /**
- * Gateways and client sidecars report as `source`, and also count requests that never reached a pod. Each variant uses
- * a single reporter, because requests would otherwise be counted twice.
+ * Lists the alternative Istio queries, in the order that they are tried. Gateways and client sidecars report as
+ * `source`, and also count requests that never reached a pod. Each alternative uses a single reporter, because requests
+ * would otherwise be counted twice.
  */
 const listIstioVariants = (calls: 'http' | 'grpc'): readonly PresetVariant[] => [
   buildIstioVariant(calls, 'source', SERVICE_MATCHERS),

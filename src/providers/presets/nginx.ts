@@ -2,8 +2,8 @@ import type { Preset, PresetSelectors, PresetVariant } from '../../ports/preset.
 import { HTTP_ERROR_PATTERN } from '../../promql/statuses.ts';
 
 /**
- * Excludes redirects to HTTPS and CORS preflights. ingress-nginx responds to these before it chooses a version, and
- * counts them as stable's (rootfs/etc/nginx/template/nginx.tmpl, lua/lua_ingress.lua, v1.15.1).
+ * Excludes redirects to HTTPS and CORS preflights. ingress-nginx responds to these before it chooses canary or stable,
+ * and counts them as stable's (rootfs/etc/nginx/template/nginx.tmpl, lua/lua_ingress.lua, v1.15.1).
  *
  * Series without a `method` label are excluded too, because they come from a controller that may be too old to label
  * the canary's requests. `method` exists since 1.1.2, and `canary` since 1.0.2
@@ -52,8 +52,9 @@ export const nginxPreset: Preset = {
     buildNginxVariant('exported_namespace', 'exported_service'),
     buildNginxVariant('exported_namespace', 'service'),
   ],
-  // This selector detects an ingress-nginx that is too old to rely on. It is not limited to the rollout's Service,
-  // because the names of the Service labels vary, and the controller's version is the same for all Services.
+  // This selector detects an ingress-nginx that is too old to label the canary's requests reliably. It is not limited
+  // to the rollout's Service, because the names of the Service labels vary. The controller's version is the same for
+  // all Services anyway.
   blended: {
     requests: 'nginx_ingress_controller_requests{method=""}',
     why: 'these series have no `method` label, which indicates ingress-nginx before 1.1.2. It may count both versions as stable',

@@ -32,9 +32,10 @@ const isBackendForStableService = ({ service, namespace }: Target, backend: Unkn
   (asString(backend['namespace']) || namespace) === namespace;
 
 /**
- * If a Service is the only backend of an IngressRoute's route, Traefik names it `NAMESPACE-INGRESSROUTE-HASH`, with ten
- * bytes of the SHA-256 of `match` (pkg/provider/kubernetes/crd at v3.7.10: kubernetes_http.go, and makeServiceKey in
- * kubernetes.go). Once the canary is added, it is named after the Service and port.
+ * Lists Traefik's internal names for stable's Service on IngressRoute routes where it is the only backend. The name is
+ * `NAMESPACE-INGRESSROUTE-HASH`, with ten bytes of the SHA-256 of `match` (pkg/provider/kubernetes/crd at v3.7.10:
+ * kubernetes_http.go, and makeServiceKey in kubernetes.go). Once the canary is added, Traefik names the backend after
+ * the Service and port.
  */
 const listSingleBackendServiceNames = ({ kind, metadata, spec }: KubeObject, target: Target): readonly string[] => {
   if (kind !== 'IngressRoute') return [];
@@ -65,7 +66,9 @@ const buildIngressRouteVariants: NonNullable<Preset['listRouteVariants']> = (rou
 };
 
 /**
- * Since 3.7.6, Traefik names an HTTPRoute's backend
+ * The metrics preset for Traefik, with one set of queries for each way in which Traefik names a backend.
+ *
+ * Since 3.7.6, an HTTPRoute's backend is
  * `httproute-NAMESPACE-ROUTE-gw-NAMESPACE-GATEWAY-ep-ENTRYPOINT-RULE-HASH-svc-NAMESPACE-SERVICE-BACKEND@kubernetesgateway`.
  * Earlier versions use `NAMESPACE-SERVICE-http-PORT@kubernetesgateway` (pkg/provider/kubernetes/gateway). The hash, ten
  * bytes of the matching rule, disambiguates names that contain `-svc-`.

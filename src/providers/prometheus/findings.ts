@@ -171,8 +171,8 @@ const explainBucketBoundSpelling = async (
 };
 
 /**
- * Matches a label matcher for the value "stable", which is what `{{arm}}` expands to. If such a selector is empty, `or
- * vector(0)` is not suggested. The selector may never match, and a constant 0 would let every version pass.
+ * Matches `="stable"` in a selector, which is what `="{{arm}}"` expands to. If that selector returns no series, `or
+ * vector(0)` is not suggested. The selector may never match, and a constant 0 would let every canary pass.
  */
 const STABLE_VALUE_MATCHER = /=~?\s*"stable"/;
 

@@ -6,8 +6,9 @@ import { createCachingSelectorCompiler, type SelectorCompiler } from '../scrape/
 type CountedQuery = BoundQuery & { readonly kind: 'counted' };
 
 /**
- * If a new version renames the label that identifies failures, the `failures` selector matches nothing. The canary's
- * sample is therefore marked invalid when all of stable's series have that label and none of the canary's do.
+ * Wraps a metrics provider to detect a canary that has renamed the label on which `failures` filters. That selector
+ * would then match nothing. The canary's sample is marked invalid if all of stable's series have the label and none of
+ * the canary's do.
  */
 export const withMissingLabelDetection = (provider: MetricsProvider): MetricsProvider => {
   const selectors = createCachingSelectorCompiler();

@@ -37,7 +37,7 @@ type SendQuery = (url: URL, signal: AbortSignal) => Promise<RawQueryResult>;
  *
  * VictoriaMetrics evaluates a query for the current time with data from 30 s ago, unless `nocache` is set
  * (VictoriaMetrics/VictoriaMetrics, app/vmselect/prometheus/prometheus.go, `QueryHandler`, and
- * `-search.latencyOffset`). The parameter is sent only to VictoriaMetrics, because other providers may reject unknown
+ * `-search.latencyOffset`). That parameter is sent only to VictoriaMetrics, because other providers may reject unknown
  * parameters.
  */
 export const createPrometheusQueryRunner = (options: QueryOptions): RunQuery => {
@@ -129,7 +129,10 @@ const suggestServiceAddress = ({ url }: UrlAddress, message: string): string => 
   return `. The runner cannot resolve cluster DNS names. For an in-cluster Service, use \`${suggestion}\``;
 };
 
-/** For a Service address the host is a placeholder, because only the path and query are used. */
+/**
+ * Returns the base URL of a metrics provider. For a `service://` address the host is a dummy, because only the path and
+ * query are used.
+ */
 export const getProviderBaseUrl = (address: Address): URL =>
   address.kind === 'url' ? new URL(address.url) : new URL(address.path ?? '/', 'http://service');
 

@@ -14,9 +14,9 @@ import { deduplicateReplicaSeries, toCounterSeries } from './series.ts';
 export type MeasuredQuery = BoundQuery & { readonly kind: 'measured' };
 
 /**
- * Samples a PromQL query, and if needed a second version whose ranges are shortened to exclude data from before the
- * analysed period. The second version runs only if such earlier points exist, because shortening a range also changes
- * the rate that Prometheus computes.
+ * Runs a PromQL query as written, and if needed again with shorter ranges that exclude data from before the analysed
+ * period. The second query runs only if such earlier data exists, because shortening a range also changes the rate that
+ * Prometheus computes.
  */
 export const sampleFullAndShortenedRange = async (
   runQuery: RunQuery,
@@ -89,11 +89,11 @@ const parseSuccessRatioQuery = (
 };
 
 /**
- * Returns a sample of 0 for a success-ratio query whose numerator has no series. A version that fails every request has
- * no success series, so without this it would keep its traffic until `no-data-timeout`.
+ * Returns a sample of 0 for a success-ratio query whose numerator has no series, and null for any other query. A canary
+ * that fails every request has no success series, and would otherwise keep its traffic until `no-data-timeout`.
  *
- * The query is confirmed as a ratio by running it with a numerator that matches every status code, which must give 1 or
- * 100. Returns null for any other query.
+ * To confirm that the query is a ratio, it is run with a numerator that matches every status code. The result must be 1
+ * or 100.
  */
 export const sampleZeroSuccessRatio = async (
   runQuery: RunQuery,
@@ -167,8 +167,8 @@ export const sampleExpressionCounters = async (
   if (responses.length === 0 || !responses.every((response) => response.ok))
     return createNoDataSample({ metric, arm }, 'empty');
   const requests = responses.flatMap(({ value }) => toCounterSeries(value.series, replicaLabels));
-  // A query that selects only errors has no series for a version that never failed. Broader selectors for the same
-  // version (`targets`) are then tried instead.
+  // A query that selects only errors has no series for pods that never failed. Broader selectors for the same pods
+  // (`targets`) are then tried instead.
   const fallbackTargets =
     requests.length > 0 ? [] : targets.filter((target) => listQuerySelectors(target).some(shouldRead));
   const fallbackSeries =
@@ -202,7 +202,10 @@ export const fetchFirstNonEmptyResult = async (
   return [];
 };
 
-/** True if none of these selectors has the two samples that a rate needs. */
+/**
+ * True if Prometheus has fewer than two samples from the last 5 minutes for every one of these selectors. A rate needs
+ * two.
+ */
 const areTargetsUnscraped = async (
   runQuery: RunQuery,
   targets: readonly string[],

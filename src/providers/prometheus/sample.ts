@@ -8,20 +8,21 @@ import { sampleExpressionCounters, sampleFullAndShortenedRange } from './sample-
 import { parseBucketUpperBound, toCounterSeries, toHistogramBucketSeries } from './series.ts';
 
 /**
- * How far before `from` counters are read, so that each series has a previous point. It equals Prometheus's default
- * lookback delta.
+ * How far before the requested time range counters are read, so that each series has a previous point. It equals
+ * Prometheus's default lookback delta.
  */
 export const COUNTER_LOOKBACK_MS = 5 * 60_000;
 
 /**
- * How far before `from` histograms are read. This is shorter than for counters, because a histogram has about a dozen
- * series for each counter series. It is enough, because `from` is already four scrapes in the past.
+ * How far before the requested time range histograms are read. This is shorter than for counters, because a histogram
+ * has about a dozen series for each counter series. It is enough, because the range already starts four scrapes in the
+ * past.
  */
 const HISTOGRAM_LOOKBACK_MS = 60_000;
 
 /** History is read in chunks, because hours of raw points exceed providers' response limits. */
 const HISTORY_CHUNK_MS = 10 * 60_000;
-/** The most history points that are read for one selector. Older chunks are skipped once the limit is reached. */
+/** Once this many history points have been read for one selector, older history is not fetched. */
 const MAX_HISTORY_POINTS = 500_000;
 
 type CounterQuery = BoundQuery & { readonly kind: 'counted' | 'latency' };

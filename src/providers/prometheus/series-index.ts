@@ -6,8 +6,8 @@ import type { RunQuery } from './response.ts';
 /** The total time allowed for all queries that diagnose a selector. */
 const DIAGNOSIS_TIMEOUT_MS: Ms = 8_000;
 /**
- * How far back to search for the series of an empty selector. Failure series may exist only after an error, and within
- * a day even a reliable service has had one.
+ * How far back to search for the series of an empty selector. Failure series may exist only after an error, and even a
+ * reliable service usually has one within a day.
  */
 const HISTORY_RANGE = '1d';
 const MAX_LABEL_VALUES = 100;

@@ -17,7 +17,10 @@ export const parseBucketUpperBound = (labels: Labels): number | null => {
   return Number.isNaN(bound) || bound === Number.NEGATIVE_INFINITY ? null : bound;
 };
 
-/** Merges series that differ only in `replicaLabels`, or that are chunks of the same series. */
+/**
+ * Converts raw Prometheus series to counter series. Series that differ only in `replicaLabels`, or that are time chunks
+ * of the same series, are merged.
+ */
 export const toCounterSeries = (
   rawSeries: readonly LabelledSeries[],
   replicaLabels: readonly string[],
@@ -73,8 +76,8 @@ const serializeLabels = (labels: Labels, omittedLabels: ReadonlySet<string>): st
   );
 
 /**
- * A series ID is built from its labels. The metric name is included only if `isNamed` is set, or if the selector
- * matches several metrics, whose series would otherwise collide.
+ * Creates a function that builds a series ID from its labels. The metric name is included only if `isNamed` is set, or
+ * if the selector matches several metrics, whose series would otherwise collide.
  */
 const createSeriesIdFunction = (
   allSeries: readonly LabelledSeries[],
@@ -96,7 +99,7 @@ type ReplicaGroup = readonly [LabelledSeries, ...LabelledSeries[]];
 const NO_OMITTED_LABELS: ReadonlySet<string> = new Set();
 
 /**
- * Series from different Prometheus replicas are sorted by their labels, so that the same replica comes first on every
+ * Groups series by a key. Each group is sorted by labels, so that the same Prometheus replica comes first on every
  * poll.
  */
 const groupSeriesByKey = (

@@ -306,10 +306,11 @@ const checkHiddenEmptySelectors = async (
 const MULTIPLIED_BY_ZERO = /^[(\s]*0\s*\*|\*\s*0[)\s]*$/;
 
 /**
- * Reports a query that returns a value only for a version that has failed. Its failure selector has no fallback such as
- * `or vector(0)`, and none can be added automatically. A canary that never fails would return no value, and be rolled
- * back for missing data. A selector is exempt if stable has a series with the value 0, because the canary then also
- * exports it from the start.
+ * Reports a query that returns a value only after a request has failed. Its selector for failures has no fallback such
+ * as `or vector(0)`, and none can be added automatically. A canary that never fails would return no value, and be
+ * rolled back for missing data.
+ *
+ * A selector is exempt if stable has a series with the value 0, because the canary then also exports it from the start.
  */
 const checkFailureOnlySelectors = (
   query: MeasuredQuery,

@@ -111,8 +111,8 @@ const suggestNearestBucketBounds = (bound: number, bounds: readonly ReadonlySet<
 const BUCKET_SUFFIX = '_bucket';
 
 /**
- * Checks two histogram-specific causes of an empty selector before the general ones: a native histogram has no
- * `_bucket` series, and the `_bucket` suffix is easily forgotten.
+ * Explains why a histogram selector matches no series. Two causes are checked before the general ones: a native
+ * histogram has no `_bucket` series, and the `_bucket` suffix is easily forgotten.
  */
 const explainEmptyHistogram = async (
   runQuery: RunQuery,

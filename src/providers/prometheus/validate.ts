@@ -87,7 +87,10 @@ const deduplicateFindings = (findings: readonly Finding[]): readonly Finding[] =
   ...new Map(findings.map((entry) => [JSON.stringify(entry), entry])).values(),
 ];
 
-/** An empty `failures` result is not reported if the selector could match, because stable may not have failed yet. */
+/**
+ * Runs the pre-flight checks of a metric's `requests` and `failures` selectors. An empty `failures` result is not
+ * reported if the selector could match, because stable may not have failed yet.
+ */
 const checkRequestsAndFailuresQuery = async (
   runQuery: RunQuery,
   query: BoundQuery & { readonly kind: 'counted' },

@@ -35,10 +35,10 @@ const getRequiredSelector = (query: CounterQuery): { readonly key: string; reado
 
 export interface MetricDiscovery {
   readonly metric: string;
-  /** True if the scraped pods expose series for the metric's selector. */
+  /** True if the scraped pods expose series for the metric's `requests` or `histogram` selector. */
   readonly isExposed: boolean;
   readonly findings: readonly Finding[];
-  /** Informational findings that only the plan shows. */
+  /** Informational findings that only `command: plan` shows. */
   readonly notices?: readonly Finding[];
 }
 

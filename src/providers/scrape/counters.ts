@@ -14,7 +14,7 @@ export type CounterQuery = BoundQuery & { readonly kind: 'counted' | 'latency' }
  * started at zero.
  */
 export interface ScrapedCounterTracker {
-  /** Builds the query's sample from these scrapes of one version's pods. */
+  /** Builds a query's sample from scrapes of either the canary's or stable's pods. */
   buildSample(query: CounterQuery, readings: readonly PodScrape[]): Sample;
 }
 
@@ -97,7 +97,9 @@ export const createScrapedCounterTracker = (compile: SelectorCompiler): ScrapedC
   };
 };
 
-/** Lists the series in one pod scrape that match a selector, after adding the target labels. */
+/**
+ * Lists the series in one pod scrape that match a selector, after adding the `namespace`, `pod` and `container` labels.
+ */
 export const listMatchingScrapedSeries = (
   selector: Omit<CompiledSelector, 'text' | 'labels'>,
   { endpoint, series }: Pick<PodScrape, 'endpoint' | 'series'>,
@@ -144,8 +146,8 @@ interface SeriesConverter<Kind> {
 }
 
 /**
- * Returns the newest point of each series. A series that was absent from the pod's earlier scrapes also gets a zero at
- * the previous scrape's time, so that the pod's very first failures are counted.
+ * Returns the newest point of each series in a pod scrape. A series that was absent from earlier scrapes also gets a
+ * zero at the previous scrape's time. Otherwise the pod's very first failures would not be counted.
  */
 const extractLatestPoints = <Kind extends Series>(
   memory: SeriesMemory,
@@ -197,8 +199,8 @@ const toBucketSeries: SeriesConverter<BucketSeries>['toSeries'] = (labels, name,
 };
 
 /**
- * The series ID includes the metric name only if the selector does not fix it. Replica labels are kept, because in a
- * direct scrape they come from the pod and distinguish its counters.
+ * Builds the ID of a scraped series from its labels. The metric name is included only if the selector can match several
+ * metrics. Replica labels are kept, because in a direct scrape they come from the pod and distinguish its counters.
  */
 const buildSeriesId = (labels: ScrapedSeries['labels'], name: string | null): string => {
   const entries = [...labels];

@@ -77,7 +77,8 @@ export const resolvePodMetricsEndpoint = (
 };
 
 /**
- * The `prometheus.io/*` annotations are only an example in the Prometheus documentation, but most Helm charts use them:
+ * Reads the metrics port, path and scheme from a pod's `prometheus.io/*` annotations. They are only an example in the
+ * Prometheus documentation, but most Helm charts use them:
  * https://prometheus.io/docs/prometheus/latest/configuration/configuration/#kubernetes_sd_config
  */
 const readScrapeAnnotations = (

@@ -55,8 +55,9 @@ export const createAppPodScraper = (options: ScrapeOptions & { readonly spec: Sc
 };
 
 /**
- * Creates a provider that scrapes the pods behind a router's Service. Each router pod has the counters of both
- * versions, distinguished by the router's labels. The router's `namespace` and `pod` labels get the prefix `exported_`.
+ * Creates a provider that scrapes the pods behind a router's Service. Each router pod has the counters of both canary
+ * and stable, distinguished by the router's labels. The router's own `namespace` and `pod` labels get the prefix
+ * `exported_`.
  */
 export const createRouterPodScraper = (options: ScrapeOptions & { readonly spec: RouterScrapeSpec }): PodSource => {
   const { cluster, bytesPerSecond = MAX_SCRAPE_BYTES_PER_SECOND, spec } = options;
@@ -107,12 +108,13 @@ interface PodSourceOptions {
   readonly podsDescription: string;
   readonly spec: ScrapeEndpointSpec;
   /**
-   * Returns the set of pods to scrape for a query. Queries with the same key share one pod list and one scrape round.
+   * Returns the set of pods to scrape for a query. Queries with the same key share one pod list, and the same scrapes
+   * of those pods.
    */
   readonly getPodSet: (query: BoundQuery) => PodSet;
   /** The bandwidth limit for each set of pods. */
   readonly bytesPerSecond: number;
-  /** The minimum time between two scrape rounds. Defaults to just under a second. */
+  /** The minimum time between two batches of pod scrapes. Defaults to just under a second. */
   readonly roundMs?: Ms;
   readonly http: Pick<Http, 'get'> | null;
   readonly cluster: Pick<Cluster, 'podProxy'>;
@@ -126,7 +128,7 @@ interface PodSet {
 
 /** A metrics provider that scrapes pods directly, and can discover which metrics they expose. */
 export interface PodSource extends MetricsProvider {
-  /** Like `check`, but also returns which metrics the stable pods expose. */
+  /** Runs the pre-flight checks of the queries, and also returns which metrics the stable pods expose. */
   discover(queries: readonly BoundQuery[], signal: AbortSignal): Promise<ScrapeDiscovery>;
 }
 

@@ -6,13 +6,13 @@ import type { PodMetricsEndpoint } from './endpoint.ts';
 
 export const MAX_SCRAPE_BODY_BYTES = 2 * 1024 * 1024;
 /**
- * The timeouts for a direct scrape and for its proxied fallback. Together they last a little longer than the one-second
- * poll interval.
+ * The timeouts for scraping a pod by IP, and for the fallback through the API server's proxy. Together they last a
+ * little longer than the one-second poll interval.
  */
 const TIMEOUT_MS = { direct: 500, proxied: 900 } as const;
 /**
- * The timeouts for the very first scrape, which may have to open a connection, and which chooses between direct and
- * proxied access.
+ * The timeouts for the very first scrape, which may have to open a connection. That scrape also decides whether pods
+ * are reached by IP or through the API server's proxy.
  */
 const FIRST_TIMEOUT_MS = { direct: 300, proxied: 5_000 } as const;
 const MAX_MESSAGE_LENGTH = 300;
@@ -45,9 +45,11 @@ export interface PodReaderOptions {
 }
 
 /**
- * Scrapes pods by IP if that works, and otherwise through the API server's proxy. The first pod that responds
- * determines which way is used. The runner's network may overlap the pod network, so a pod's IP may reach a different
- * host. If both ways get a response, the IP is therefore used only if the two sets of metrics match.
+ * Creates a reader that scrapes pods by IP if that works, and otherwise through the API server's proxy. The first pod
+ * that responds determines which way is used.
+ *
+ * The runner's network may overlap the pod network, so a pod's IP may reach a different host. If both ways get a
+ * response, the IP is therefore used only if the two sets of metrics match.
  */
 export const createPodReader = ({ http, cluster }: PodReaderOptions): PodReader => {
   if (http === null)
@@ -169,7 +171,10 @@ const createScrapeError = (
   problem: { kind, message: message.replace(/\s+/g, ' ').slice(0, MAX_MESSAGE_LENGTH), retryAfterMs },
 });
 
-/** The bytes of a discarded response still count against the scrape budget. */
+/**
+ * Builds the error for a metrics response that is too large. Its bytes still count against the bandwidth limit for
+ * scrapes.
+ */
 const createResponseTooLargeError = (message: string): PodScrapeResult => ({
   ...createScrapeError('unreachable', message),
   bytes: MAX_SCRAPE_BODY_BYTES,

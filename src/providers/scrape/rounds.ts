@@ -10,11 +10,11 @@ import { hasPodTerminated, resolvePodMetricsEndpoint } from './endpoint.ts';
 import type { PodReader, PodScrapeError } from './read-pod.ts';
 
 export const MAX_PODS_PER_ROUND = 10;
-/** The time between two scrapes of a pod, if all pods fit into one round. */
+/** The time between two scrapes of a pod, unless there are too many pods to scrape at once. */
 export const SCRAPE_ROUND_INTERVAL_MS: Ms = 1_000;
 /**
- * Polls closer together than this share one scrape round. It is slightly under a second, to allow for timers that fire
- * early.
+ * Polls closer together than this reuse the same pod scrapes. It is slightly under a second, to allow for timers that
+ * fire early.
  */
 const MIN_ROUND_INTERVAL_MS = 900;
 const POD_LIST_INTERVAL_MS = 5_000;
@@ -45,14 +45,14 @@ export type ScrapeRound =
       readonly failedPods: readonly FailedPodScrape[];
       /** An error sentence for each pod whose metrics endpoint could not be determined. */
       readonly endpointErrors: readonly string[];
-      /** The number of running pods that have a known metrics endpoint. */
+      /** The number of pods that have not terminated and have a known metrics endpoint. */
       readonly podCount: number;
-      /** The number of pods that were deferred to a later round because the byte budget was used up. */
+      /** The number of pods whose scrape was postponed because the bandwidth limit was reached. */
       readonly postponedCount: number;
     };
 
 export interface ScrapeScheduler {
-  /** Scrapes the pods whose turn it is. By default, at most one round runs per second. The promise never rejects. */
+  /** Scrapes the next batch of pods. By default, at most one batch runs per second. The promise never rejects. */
   next(signal: AbortSignal): Promise<ScrapeRound>;
 }
 
@@ -60,7 +60,7 @@ export interface ScrapeSchedulerOptions {
   /** Lists the pods to scrape. It is called at most once every five seconds. */
   readonly list: (signal: AbortSignal) => Promise<CallResult<readonly KubeObject[]>>;
   readonly spec: ScrapeEndpointSpec;
-  /** Polls closer together than this share one scrape round. Defaults to just under a second. */
+  /** Polls closer together than this reuse the same pod scrapes. Defaults to just under a second. */
   readonly roundMs?: Ms;
   readonly reader: PodReader;
   readonly budget: ScrapeByteBudget;
@@ -105,7 +105,8 @@ export const createScrapeScheduler = (options: ScrapeSchedulerOptions): ScrapeSc
       const now = options.clock.now();
       const isDue =
         startedAt === null || now - startedAt >= (options.roundMs ?? MIN_ROUND_INTERVAL_MS) || now < startedAt;
-      // Only one scrape round runs at a time, because concurrent rounds could report a pod's counters out of order.
+      // Only one batch of pod scrapes runs at a time, because concurrent batches could report a pod's counters out of
+      // order.
       if (currentRound === null || (isDue && !isRunning)) {
         startedAt = now;
         isRunning = true;
@@ -142,7 +143,7 @@ const forgetRemovedPods = (stateByPod: Map<string, PodScrapeState>, endpoints: r
   for (const id of stateByPod.keys()) if (!ids.has(id)) stateByPod.delete(id);
 };
 
-/** Scrapes the pods that have waited longest, within the limit per round and the byte budget. */
+/** Scrapes the pods that have waited longest, up to `MAX_PODS_PER_ROUND` and within the bandwidth limit. */
 const scrapeLongestWaitingPods = async (
   { reader, budget, clock }: ScrapeSchedulerOptions,
   stateByPod: Map<string, PodScrapeState>,
@@ -162,14 +163,14 @@ const scrapeLongestWaitingPods = async (
     budget.settle(previousState.bytes, result.bytes);
     if (result.bytes > 0) stateByPod.set(endpoint.id, { ...previousState, sequence, bytes: result.bytes });
     if (result.kind === 'problem') return problem({ pod: endpoint.pod, problem: result.problem });
-    // Each scrape of a pod gets a later timestamp than the previous one, even if the clock stalls or goes backwards, so
-    // that its counter's points stay in order.
+    // Each scrape of a pod gets a later timestamp than the previous one, even if the clock stalls or goes backwards.
+    // This keeps its counters' points in order.
     const at = Math.max(clock.now(), previousState.readAt + 1);
     stateByPod.set(endpoint.id, { sequence, readAt: at, bytes: result.bytes });
     return ok({ endpoint, at, bytes: result.bytes, series: result.series });
   };
-  // A single pod is scraped first to choose between direct and proxied access. Trying both on every pod would double
-  // the load.
+  // A single pod is scraped first, to choose between pod IPs and the API server's proxy. Trying both on every pod would
+  // double the load.
   const probePods = reader.getAccessMode() === null ? withinBudget.slice(0, 1) : [];
   const results = await Promise.all(probePods.map(scrapePod));
   results.push(...(await Promise.all(withinBudget.slice(probePods.length).map(scrapePod))));

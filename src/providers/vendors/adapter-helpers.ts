@@ -10,8 +10,8 @@ export const createInvalidQueryError = (message: string): Result<never, Provider
   problem({ kind: 'invalid', message });
 
 /**
- * Builds the error for a vendor whose data points are further apart than the configured time bucket. A point that spans
- * several buckets would be counted in just one of them, before it is complete.
+ * Builds the error for a metrics vendor whose data points are further apart than the `bucket` setting. A point that
+ * spans several time buckets would be counted in just one of them, before it is complete.
  */
 export const createCoarseResolutionError = (seconds: number): Result<never, ProviderQueryError> =>
   createInvalidQueryError(

@@ -38,7 +38,10 @@ const stripParenthesizedParts = (text: string): string => {
   return stripped === text ? text : stripParenthesizedParts(stripped);
 };
 
-/** If Application Insights samples requests, each row represents `ItemCount` requests, so that column is summed. */
+/**
+ * Builds the KQL query that aggregates a user's query by time bucket. Counts sum the `ItemCount` column, because each
+ * row represents that many requests if Application Insights samples them.
+ */
 const buildKustoQuery = ({ text, use }: ProviderQuery, seconds: number, pod: string | undefined): string => {
   const byClause = `by Bucket_ = bin(TimeGenerated, ${seconds}s)`;
   if (use === 'count')

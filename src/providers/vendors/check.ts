@@ -52,7 +52,10 @@ type Warning = readonly [rule: RuleId, message: string, advice: string];
  * cumulative counter. Real traffic does not rise that steadily by chance.
  */
 const MIN_RISING_BUCKETS = 10;
-/** If the median bucket has this many requests, an empty latest bucket indicates delayed data rather than chance. */
+/**
+ * If a typical time bucket has at least this many requests, an empty latest bucket indicates delayed data rather than
+ * chance.
+ */
 const MIN_BUSY_BUCKET_REQUESTS = 20;
 
 /** Builds the pre-flight findings for one vendor query, from stable's recent data. */

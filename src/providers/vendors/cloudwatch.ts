@@ -8,9 +8,9 @@ import { createPartialResponseError, formatQueryId, keepNameUnescaped, toJsonReq
 
 // Computes failures from CloudWatch metrics as requests minus responses. A request may be counted in one time bucket
 // and its response in the next, so the raw difference also includes requests in flight. Those must not count as
-// failures, especially because their number jumps whenever a version's weight rises.
+// failures, especially because their number jumps whenever the weight rises.
 
-/** The request and response counts of one version in one time bucket. */
+/** The request and response counts of canary or stable in one time bucket. */
 interface TrafficBucket {
   readonly requests: number;
   readonly responses: number;
@@ -25,8 +25,8 @@ interface UnansweredRequests {
 }
 
 /**
- * Little's law gives the mean number of requests in flight. It is doubled to allow for uneven traffic, and four
- * standard deviations are added for random variation.
+ * Estimates an upper bound on the requests in flight. Little's law gives the mean, which is doubled to allow for uneven
+ * traffic. Four standard deviations are added for random variation.
  */
 const estimateMaxRequestsInFlight = (buckets: readonly TrafficBucket[], bucketMs: Ms): number => {
   const requests = Math.max(...buckets.map((bucket) => bucket.requests));
@@ -35,10 +35,11 @@ const estimateMaxRequestsInFlight = (buckets: readonly TrafficBucket[], bucketMs
 };
 
 /**
- * Counts the requests that got no response in each of these consecutive time buckets. Missing responses add up to a
- * backlog. The part of the backlog that neither requests in flight nor late responses in the next bucket can explain
- * counts as failures. Requests in flight are allowed for once, not again in each bucket, so a small steady loss is
- * counted too.
+ * Counts the requests that got no response in each of these consecutive time buckets.
+ *
+ * Missing responses add up to a backlog. Requests in flight and late responses in the next bucket are subtracted from
+ * it, and the rest counts as failures. Requests in flight are subtracted only once, not in each bucket, so a small
+ * steady loss is counted too.
  */
 export const countUnansweredRequests = (
   buckets: readonly TrafficBucket[],
@@ -48,7 +49,8 @@ export const countUnansweredRequests = (
   let backlog = 0;
   return buckets.map((bucket, index) => {
     const next = buckets[index + 1] ?? { requests: 0, responses: 0, latencyMs: 0 };
-    // If the weight changes late in a bucket, only the next bucket shows the new request rate, so both are considered.
+    // If the weight changes late in a time bucket, only the next bucket shows the new request rate, so both are
+    // considered.
     const allowance = estimateMaxRequestsInFlight([bucket, next], bucketMs);
     backlog = Math.max(0, backlog + bucket.requests - bucket.responses);
     const lateResponses = Math.max(0, next.responses - next.requests);
@@ -94,9 +96,9 @@ const ALB_UNANSWERED_EXPRESSION = [
 /** The latency assumed when estimating requests in flight, if no CloudWatch metric provides it. */
 const ASSUMED_LATENCY_MS: Ms = 1_000;
 /**
- * A requests-minus-responses query starts this many time buckets early. A small steady loss of responses counts as
- * failures only once it has added up to more than the requests in flight. The head start ensures that stable's usual
- * loss is counted before the canary's is.
+ * A CloudWatch query for requests minus responses starts this many time buckets early. A small steady loss of responses
+ * counts as failures only once it exceeds the requests in flight. The head start ensures that stable's usual loss is
+ * counted before the canary's is.
  */
 const LEAD_BUCKETS = 60;
 

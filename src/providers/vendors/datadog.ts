@@ -46,8 +46,8 @@ const buildDatadogQuery = ({ text, use }: ProviderQuery, seconds: number, pod: s
 export const datadogVendor: CountProvider = {
   name: 'datadog',
   title: 'Datadog',
-  // Datadog supports shorter buckets, but the default is a minute because the whole organization shares its API rate
-  // limit.
+  // Datadog supports shorter time buckets, but the default is a minute because the whole organization shares its API
+  // rate limit.
   bucketMs: 60_000,
   finestMs: 10_000,
   delayMs: 90_000,

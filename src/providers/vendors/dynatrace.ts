@@ -36,8 +36,8 @@ type DynatraceResponse = z.infer<ReturnType<typeof buildResponseSchema>>;
 const UNIT_SECONDS: Readonly<Record<string, number>> = { m: 60, h: 3_600, d: 86_400, w: 604_800 };
 
 /**
- * Dynatrace treats the requested resolution only as a hint. With several metrics, the response's `resolution` names the
- * finest, so the gaps between timestamps are checked too.
+ * Computes the actual resolution of a Dynatrace response, because the requested one is only a hint. With several
+ * metrics, the response's `resolution` names the finest, so the gaps between timestamps are checked too.
  */
 const computeResolutionSeconds = ({ resolution, result }: DynatraceResponse): number => {
   const [, count, unit = ''] = /^(\d+)([mhdw])$/.exec(resolution ?? '') ?? [];
@@ -49,7 +49,7 @@ const computeResolutionSeconds = ({ resolution, result }: DynatraceResponse): nu
 };
 
 /**
- * Returns an error for a Dynatrace warning that indicates an invalid query or missing data. An empty result with such a
+ * Returns an error for a Dynatrace warning that indicates an invalid query or missing data. An empty result with that
  * warning must not be read as "no failures".
  */
 const findBlockingWarning = ({ warnings, result }: DynatraceResponse): Result<never, ProviderQueryError> | null => {

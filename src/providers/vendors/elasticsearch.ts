@@ -38,8 +38,8 @@ const VALUE_QUERY_SYNTAX = /^(avg|min|max|sum|p\d+(?:\.\d+)?)\(([\w.@-]+)\)\s+wh
 const MAX_PODS = 1_000;
 
 /**
- * Blanks out phrases, regular expressions and bound groups such as `status:(>=500 <600)`, so that only a Lucene query's
- * own operators remain.
+ * Blanks out quoted phrases, regular expressions and ranges such as `status:(>=500 <600)`, so that only a Lucene
+ * query's own operators remain.
  */
 const blankLuceneLiterals = (text: string): string =>
   text.replace(/"(?:\\.|[^"\\])*"|(?<=:)\/(?:\\.|[^/\\])*\/|(?<=:)\(\s*\+?[<>][^()]*\)/g, '""');

@@ -56,8 +56,8 @@ export const graphiteVendor: CountProvider = {
       ...queries.map(
         (query, index) => ['target', buildGraphiteTarget(query, formatQueryId(index), bucketMs / 1000, pod)] as const,
       ),
-      // The range starts one bucket early, because Graphite excludes `from` itself and a derivative needs the preceding
-      // point.
+      // The range starts one time bucket early, because Graphite excludes `from` itself and a derivative needs the
+      // preceding point.
       ['from', (from - bucketMs) / 1000 - 1],
       ['until', to / 1000 - 1],
       ['format', 'json'],

@@ -38,7 +38,8 @@ const buildInfluxQlStatement = (
       : `${text.slice(0, whereIndex)} WHERE (${text.slice(whereIndex + ' where '.length)}\n) AND`;
   let groupByTags = '';
   if (use === 'count') {
-    // A counter's difference must be computed for each series separately, so such a query is grouped by all tags.
+    // A query that uses `difference()` is grouped by all tags, because a counter's difference must be computed for each
+    // series separately.
     if (/difference\s*\(/i.test(text)) groupByTags = ', *';
     else if (pod) groupByTags = `, "${pod}"`;
   }

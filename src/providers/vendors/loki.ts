@@ -66,7 +66,7 @@ export const lokiVendor: CountProvider = {
     });
     return {
       path: '/loki/api/v1/query_range',
-      // A Loki point covers the step before its timestamp, so the range starts one bucket later.
+      // A Loki point covers the interval before its timestamp, so the range starts one time bucket later.
       parameters: [
         ['query', expressions.join(' or ')],
         ['start', toIsoTimestamp(from + bucketMs)],

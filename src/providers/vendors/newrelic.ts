@@ -26,9 +26,11 @@ const buildResponseSchema = () => {
 };
 
 /**
- * New Relic's NerdGraph API reports errors with HTTP 200. These classes come from newrelic-client-go at dc87be3
- * (internal/http/graphql.go, retry.go, pkg/alerts/policies.go), except `FORBIDDEN`, `ACCESS_DENIED` and
- * `INVALID_INPUT`. Any error discards the response, and its class determines how it is reported.
+ * Maps New Relic's error classes to the way in which each is reported. The NerdGraph API returns errors with HTTP 200,
+ * and any error discards the response.
+ *
+ * The classes come from newrelic-client-go at dc87be3 (internal/http/graphql.go, retry.go, pkg/alerts/policies.go),
+ * except `FORBIDDEN`, `ACCESS_DENIED` and `INVALID_INPUT`.
  */
 const ERROR_CLASSES: ReadonlyMap<string, ProviderQueryError['kind']> = new Map([
   ['BAD_API_KEY', 'denied'],

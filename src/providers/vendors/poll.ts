@@ -13,7 +13,10 @@ import { findServiceTargetGroups } from './target-groups.ts';
 
 /** Metrics providers limit how many queries one user may run at once. Azure Log Analytics allows five. */
 const MAX_CONCURRENT_REQUESTS = 4;
-/** Beyond a few hundred buckets, metrics providers lower the resolution or reject the query. */
+/**
+ * The most time buckets that one query requests. Beyond a few hundred, metrics providers lower the resolution or reject
+ * the query.
+ */
 const MAX_BUCKETS = 300;
 
 type QueryRole = 'requests' | 'failures' | 'values';
@@ -82,7 +85,7 @@ type SubQueryResults = ReadonlyMap<SubQuery, Result<readonly VendorPoint[], Prov
 
 /**
  * A metric's query fails as a whole if any part of it fails. A request count without its failure count would make the
- * version look healthy.
+ * canary look healthy.
  */
 const collectPointsByRole = (parts: readonly SubQuery[], results: SubQueryResults): VendorPollResult['points'] => {
   const pointsByRole: Record<QueryRole, readonly VendorPoint[]> = { requests: [], failures: [], values: [] };

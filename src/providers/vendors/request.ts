@@ -141,7 +141,10 @@ const classifyHttpError = (
   return createProviderProblem('metrics-unreachable', `${vendor.title} returned ${outcome}${detail}`, retryAfterMs);
 };
 
-/** If the user's URL already ends with the start of the API path, that part is not repeated. */
+/**
+ * Joins a base URL's path and an API path. If the base already ends with the start of the API path, that part is not
+ * repeated.
+ */
 const joinBaseAndApiPath = (base: string, path: string): string => {
   const parts = path.split('/');
   const prefixes = parts.map((_, index) => parts.slice(0, parts.length - index).join('/'));

@@ -27,7 +27,7 @@ const createMissingInputsProvider = (inputs: string): MetricsProvider => {
   };
 };
 
-/** Sends vendor queries only to the vendor, and all other queries to `fallback`. */
+/** Sends queries for a metrics vendor, such as Datadog, only to that vendor. All other queries go to `fallback`. */
 export const routeQueriesToVendor = (
   fallback: MetricsProvider | null,
   vendor: MetricsProvider | null,
@@ -59,8 +59,8 @@ export const routeQueriesToVendor = (
       const [fallbackQueries, vendorQueries] = splitQueries(queries);
       if (vendorQueries.length === 0) return fallbackProvider.check(fallbackQueries, signal);
       if (fallbackQueries.length === 0) return vendorProvider.check(vendorQueries, signal);
-      // The scrape and poll intervals in the result come from the other provider, such as Prometheus. The vendor's are
-      // not needed here, because each vendor metric stores its own timings.
+      // The scrape and poll intervals in the result come from Prometheus or the pod scraper. The metrics vendor's
+      // intervals are not needed here, because each of its metrics stores its own timings.
       const [fallbackCheck, vendorCheck] = await Promise.all([
         fallbackProvider.check(fallbackQueries, signal),
         vendorProvider.check(vendorQueries, signal),

@@ -18,7 +18,7 @@ export const toErrorSampleWithoutRetry = (
   { code, message }: Pick<ProviderProblem, 'code' | 'message'>,
 ): Sample => createErrorSample(query, { code, message });
 
-/** Returns the value of the latest non-empty bucket, timestamped at the bucket's end. */
+/** Returns the value of the latest non-empty time bucket, timestamped at the bucket's end. */
 const sampleLatestBucketValue = (query: BoundQuery, values: readonly VendorPoint[], bucketMs: Ms): Sample => {
   const { metric, arm } = query;
   const start = getBucketStart(
@@ -34,9 +34,9 @@ const sampleLatestBucketValue = (query: BoundQuery, values: readonly VendorPoint
 };
 
 /**
- * Drops the time buckets from the first one whose failure count may still fall, because responses may just be late.
+ * Drops the first time bucket whose failure count may still fall because of late responses, and all buckets after it.
  * Counts go into a running total, which cannot be lowered later. Those buckets' requests are dropped too, because
- * requests without their failures would make the version look healthy.
+ * requests without their failures would make the canary look healthy.
  */
 const dropProvisionalBuckets = (pointsByRole: PointsByRole, bucketMs: Ms): PointsByRole => {
   const starts = pointsByRole.failures

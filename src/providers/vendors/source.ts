@@ -10,7 +10,7 @@ import type { SampleWithTotals } from './samples.ts';
 import { convertPollResultToSample, toErrorSampleWithoutRetry } from './samples.ts';
 import { EMPTY_TOTALS } from './totals.ts';
 
-/** Each poll queries this many earlier buckets again, to pick up data that arrived late. */
+/** Each poll queries this many earlier time buckets again, to pick up data that arrived late. */
 const REQUERIED_BUCKETS = 10;
 
 /** Wraps a vendor that returns counts per time bucket as a metrics provider with cumulative counters. */
@@ -40,7 +40,8 @@ const isRawSeriesQuery = (query: BoundQuery): boolean =>
   query.kind === 'measured' && (query.counters ?? query.points) === true;
 
 /**
- * Queries the vendor only once per bucket, however often the sampler is called, and backs off while it is rate limited.
+ * Creates a sampler that queries the metrics vendor only once per time bucket, however often it is called. It backs off
+ * while it is rate limited.
  */
 const createVendorSampler = (options: VendorProviderOptions): MetricsProvider['sample'] => {
   const { spec } = options;

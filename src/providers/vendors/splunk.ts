@@ -47,7 +47,7 @@ const buildSplunkSearch = ({ queries, bucketMs, settings: { pod } }: ProviderQue
 export const splunkVendor: CountProvider = {
   name: 'splunk',
   title: 'Splunk',
-  // Buckets default to a minute, because each poll is a Splunk search job and a user may run only a few.
+  // Time buckets default to a minute, because each poll is a Splunk search job and a user may run only a few.
   bucketMs: 60_000,
   finestMs: 10_000,
   delayMs: 60_000,

@@ -18,9 +18,9 @@ interface RunningTotal {
 
 type TotalsByPod = ReadonlyMap<string | null, RunningTotal>;
 
-/** The bucket counts of one metric and version, accumulated into running totals. */
+/** The running totals of one metric for canary or stable, accumulated from counts per time bucket. */
 export interface CumulativeTotals {
-  /** The end of the newest bucket with a non-zero count. Null if there is no such bucket. */
+  /** The end of the newest time bucket with a non-zero count. Null if there is none. */
   readonly until: Ms | null;
   readonly requests: TotalsByPod;
   readonly failures: TotalsByPod;
@@ -38,9 +38,11 @@ export const sumPointsByBucket = (points: readonly VendorPoint[], bucketMs: Ms):
 };
 
 /**
- * Adds newly polled bucket counts to the running totals. The totals end at the last non-zero bucket, because many
- * providers report 0 before data arrives, which must not look like a period without failures. Late data for an earlier
- * bucket is added to the next point.
+ * Adds newly polled counts per time bucket to the running totals. Late data for an earlier bucket is added to the next
+ * point.
+ *
+ * The totals end at the last non-zero bucket, because many providers report 0 before data arrives. That must not look
+ * like a period without failures.
  */
 export const accumulateBucketCounts = (
   previousTotals: CumulativeTotals,
@@ -61,8 +63,8 @@ export const accumulateBucketCounts = (
         const counts = new Map(previousByPod.get(pod)?.counts);
         for (const [start, sum] of sumPointsByBucket(byPod.get(pod) ?? [], bucketMs))
           counts.set(start, Math.max(sum, counts.get(start) ?? 0));
-        // A new series starts with a zero point. Otherwise its first bucket would only set the baseline, and not be
-        // counted.
+        // A new series starts with a zero point. Otherwise its first time bucket would only set the baseline, and not
+        // be counted.
         const points = previousByPod.get(pod)?.points ?? [
           [Math.max(previousTotals.until ?? 0, Math.min(...counts.keys())), 0],
         ];

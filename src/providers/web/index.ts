@@ -13,12 +13,13 @@ const isEndpointQuery = ({ endpoint }: Pick<BoundQuery, 'endpoint'>): boolean =>
 const listNonEndpointQueries = (queries: readonly BoundQuery[]): readonly BoundQuery[] =>
   queries.filter((query) => !isEndpointQuery(query));
 
-/** The scrape interval that a plan assumes if the provider reports none. */
+/** The scrape interval that is assumed if the metrics provider reports none. */
 const DEFAULT_SCRAPE_INTERVAL_MS = 15_000;
 
 /**
- * Merges the pre-flight results of the base metrics provider and of web or external metrics. The longer scrape interval
- * is kept, because it determines when all values reflect a new weight. Counters keep the base provider's interval.
+ * Merges the pre-flight results of the main metrics provider, such as Prometheus, with those of web or external
+ * metrics. The longer scrape interval is kept, because it determines when all values reflect a new weight. Counters
+ * keep the main provider's interval.
  */
 const mergeProviderChecks = (
   baseCheck: ProviderCheckResult,
@@ -36,8 +37,8 @@ const mergeProviderChecks = (
 };
 
 /**
- * Sends metrics that name their own endpoint (a web URL or the External Metrics API) there, and all others to the base
- * provider.
+ * Wraps a metrics provider so that metrics with a web URL, or from the External Metrics API, are read from there. All
+ * other metrics still go to the wrapped provider.
  */
 export const withEndpointMetrics = (
   baseProvider: MetricsProvider | null,
@@ -81,8 +82,8 @@ export const withEndpointMetrics = (
 };
 
 /**
- * Lists the RBAC permissions that web and external metrics need. A name that contains a placeholder is not known yet,
- * so its permission covers every name.
+ * Lists the RBAC permissions that web and external metrics need. If a metric or Service name contains a placeholder, it
+ * is not known yet, so the permission covers every name.
  */
 export const listEndpointMetricPermissions = (
   { metrics, sources }: Pick<Spec, 'metrics' | 'sources'>,

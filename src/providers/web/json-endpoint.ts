@@ -64,8 +64,8 @@ const describeHttpErrorStatus = (status: number): string => {
 };
 
 /**
- * Errors never quote the response. A pull request may have chosen the URL, and its author could read the response in
- * the PR comment.
+ * Fetches and parses a web endpoint's JSON. Errors never quote the response, because a pull request may have chosen the
+ * URL. Its author could then read the response in the PR comment.
  */
 export const fetchEndpointJson = async (
   options: WebRequestOptions,
@@ -94,7 +94,9 @@ export const fetchEndpointJson = async (
 
 type CountSnapshot = readonly [at: Ms, requests: number, failures: number];
 
-/** The recent counts of each metric and version, which the analysis needs in order to detect counter resets. */
+/**
+ * The recent counts of each metric for canary and stable, which the analysis needs in order to detect counter resets.
+ */
 export type CountHistory = Map<string, readonly CountSnapshot[]>;
 
 const MAX_KEPT_SNAPSHOTS = 30;

@@ -40,7 +40,10 @@ type Poller = (
   signal: AbortSignal,
 ) => Promise<readonly QueryWithResult[]>;
 
-/** Each poll sends one request for each URL, however many metrics and versions read it. */
+/**
+ * Creates the poller for web and external metrics. Each poll sends one request for each URL, however many queries read
+ * it.
+ */
 const createEndpointPoller =
   (options: EndpointOptions): Poller =>
   (queries, at, counts, signal) => {

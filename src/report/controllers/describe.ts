@@ -45,7 +45,7 @@ const listReleaseStatusLines = (rollout: Rollout): readonly LogLine[] => {
   return lines;
 };
 
-/** Builds journal entries for the changes between two polls of an external controller's release. */
+/** Builds log entries for the changes between two polls of a release that Flagger or Argo Rollouts runs. */
 export const buildControllerJournalEntries = (before: Rollout | null, after: Rollout): readonly JournalEntry[] => {
   const previousTexts = before === null ? [] : listReleaseStatusLines(before).map(({ text }) => text);
   const commandLines = after.asked

@@ -50,7 +50,7 @@ const renderControllerChecksTable = (checks: readonly ControllerCheck[], title: 
 };
 
 /**
- * Explains that the external controller runs the steps and checks, and which of the workflow's metrics can also abort
+ * Explains that Flagger or Argo Rollouts runs the steps and checks, and which of the workflow's metrics can also abort
  * the release.
  */
 export const describeControllerRole = ({ metrics }: Plan, { title, object }: PlannedController): InlineText => {
@@ -114,7 +114,9 @@ const describeUnmonitoredPeriod = ({ unwatched: [gap], followed, phase }: Rollou
     : inlineText`No job followed it from ${formatUtcTimeToMinute(gap.from, now)} to ${formatUtcTimeToMinute(gap.to, now)}.`;
 };
 
-/** Offers only the commands that the external controller would currently accept. */
+/**
+ * Renders the report footer with the commands, such as `abort`, that Flagger or Argo Rollouts would currently accept.
+ */
 const renderControllerCommandsHint = (rollout: Rollout, { object }: PlannedController): string | null => {
   const [firstCommand, ...otherCommands] =
     rollout.phase === 'rolling-back' ? [] : (rollout.followed?.commands ?? []).toReversed();
@@ -143,7 +145,7 @@ const toUnmonitoredRollout = (rollout: Rollout): Rollout => ({
   })),
 });
 
-/** Builds the always-visible report sections for a release that an external controller runs. */
+/** Builds the always-visible report sections for a release that Flagger or Argo Rollouts runs. */
 export const buildControllerReleaseSections = (
   rollout: Rollout,
   controller: PlannedController,

@@ -28,7 +28,10 @@ const withoutNullLines = (lines: readonly (InlineText | null)[]): readonly Inlin
 const joinSentences = (parts: readonly (InlineText | null)[]): InlineText | null =>
   withoutNullLines(parts).length === 0 ? null : joinInlineText(withoutNullLines(parts), ' ');
 
-/** Error rates cover the whole rollout. Other metrics show their values from the last step. */
+/**
+ * Summarises the canary's and stable's metrics for a chat message. Error rates cover the whole rollout, and other
+ * metrics show their values from the last step.
+ */
 const summariseMetricValues = (rollout: Rollout): InlineText | null => {
   const metricTexts = (getLatestStepRecord(rollout)?.metrics ?? [])
     .filter(({ canary }) => canary !== null)

@@ -93,16 +93,16 @@ const listOutcomeOrWaitEvents = (rollout: Rollout, text: string, now: Ms): reado
         calls: reason?.code !== 'superseded',
       },
     ];
-  // The event's key contains the number of user commands so far. A sweep that finds the same halt every few minutes
-  // therefore alerts only once, while a new command that ends in a halt alerts again.
+  // The event's deduplication key contains the number of user commands so far. A `sweep` that finds the same halt every
+  // few minutes therefore alerts only once. A new command that ends in a halt alerts again.
   if (phase === 'halted')
     return [{ ...buildReleaseEndedEvent(phase, at, text), key: `halted-${rollout.asked.length}` }];
   if (rollout.followed !== undefined) return listControllerWaitEvents(rollout, text);
   const hasWaitOfKind = (kind: string): boolean => phase === 'left' || rollout.waits.some((wait) => wait.kind === kind);
   const events: ReleaseEvent[] = [];
   if (paused !== null && hasWaitOfKind('paused')) {
-    // A pause raises an alert only if a cancelled run caused it. After a pause at `until`, a later job of the workflow
-    // continues the rollout, and a user who sent `pause` already knows.
+    // A pause raises an alert only if a cancelled run caused it. After a pause by the `until` input, a later job of the
+    // workflow continues the rollout. A user who sent `pause` already knows.
     const needsAttention = reason?.code === 'cancelled';
     events.push({
       key: `${needsAttention ? 'kept' : 'paused'}-${paused.since}`,

@@ -3,7 +3,7 @@ import type { Phase, Rollout, Wait } from '../../model/rollout.ts';
 import { formatWeight } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
 
-/** The spans that show how a release spent its time, as far as one job observed it. */
+/** The trace spans that show how a release spent its time, as far as one job observed it. */
 export interface ReleaseTimeline {
   readonly open: readonly Omit<TimelineSpan, 'to'>[];
   readonly over: readonly TimelineSpan[];
@@ -34,8 +34,8 @@ export const listCurrentActivities = ({ phase, step, stage, waits, plan }: Rollo
 };
 
 /**
- * Creates a job's timeline. If the job, which started at `jobAt`, resumed a rollout, the timeline begins with the gap
- * since the previous job.
+ * Creates the timeline of trace spans for a job that started at `jobAt`. If the job resumed a rollout, the timeline
+ * begins with the gap since the previous job.
  */
 export const createReleaseTimeline = (rollout: Rollout | null, jobAt: Ms): ReleaseTimeline => ({
   open: [],
@@ -45,13 +45,13 @@ export const createReleaseTimeline = (rollout: Rollout | null, jobAt: Ms): Relea
 });
 
 /**
- * A child span shorter than this is left out of the release's timeline, because dozens of stages are just one quick
- * request.
+ * A child span shorter than this is left out of the release's trace, because dozens of the rollout's stages are just
+ * one quick API request.
  */
 const MIN_CHILD_SPAN_MS: Ms = 250;
 /**
- * The most child spans in a release's timeline. Each wait for metric data adds a span, so data that came and went for a
- * day would add a very large number.
+ * Once a release's trace has this many spans, no more child spans are added. Each wait for metric data adds one, so
+ * data that came and went for a day would add a very large number.
  */
 const MAX_TIMELINE_SPANS = 2_000;
 

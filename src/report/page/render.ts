@@ -106,7 +106,7 @@ const renderHtmlDocument = (title: string, body: Html): string =>
 `.markup;
 
 export interface StatusPageInput {
-  /** The cluster snapshots to show. There must be at least one. */
+  /** The state of each cluster's rollouts to show on the status page. There must be at least one. */
   readonly snapshots: readonly StatusPageSnapshot[];
   readonly history: StatusPageHistory;
   /** The names of the expected clusters, in the order of their waves. */
@@ -183,7 +183,8 @@ const dedupeByKey = <Value>(values: readonly Value[], getKey: (value: Value) => 
 ];
 
 /**
- * Collects entries from all snapshots without duplicates, because two workflow steps may have read the same namespace.
+ * Collects the status page's entries from all clusters. Duplicates are removed, because two workflow steps may have
+ * read the same namespace.
  */
 const collectFromSnapshots = <Value extends Pick<OpenRolloutSummary, 'namespace' | 'deployment'>>(
   snapshots: readonly StatusPageSnapshot[],

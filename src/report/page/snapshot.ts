@@ -32,8 +32,8 @@ const PAST_ROLLOUT_SCHEMA = z.object({
 
 const HISTORY_SCHEMA = z.object({
   /**
-   * Identifies the workflow run and the repositories for which the past rollouts were read, so that later steps of that
-   * run can reuse them instead of querying GitHub again.
+   * Identifies the workflow run and the repositories for which the past rollouts were read. Later steps of that run can
+   * then reuse them instead of querying GitHub again.
    */
   key: textSchema,
   rollouts: z.array(PAST_ROLLOUT_SCHEMA),
@@ -65,7 +65,10 @@ export type PastRolloutSummary = Readonly<z.infer<typeof PAST_ROLLOUT_SCHEMA>>;
 export type StatusPageHistory = Readonly<z.infer<typeof HISTORY_SCHEMA>>;
 export type StatusPageSnapshot = Readonly<z.infer<typeof SNAPSHOT_SCHEMA>>;
 
-/** Returns null if the JSON is not a valid snapshot, or has a later schema version. */
+/**
+ * Parses the cluster state that is published next to the status page. Returns null if the JSON is invalid, or has a
+ * later schema version.
+ */
 export const parseStatusPageSnapshot = (json: string): StatusPageSnapshot | null => {
   try {
     return SNAPSHOT_SCHEMA.parse(JSON.parse(json));

@@ -9,11 +9,14 @@ import { asArray, asRecord, asString } from '../../../util/shape.ts';
 import type { PodMetricsEndpoint, ScrapeEndpointSpec } from '../endpoint.ts';
 import { resolvePodMetricsEndpoint } from '../endpoint.ts';
 
-/** A candidate metrics endpoint. `declaredBy` names the annotation, monitor or port name that declared it. */
+/**
+ * A possible metrics endpoint of the pods. `declaredBy` names the annotation, PodMonitor, ServiceMonitor or port name
+ * that declared it.
+ */
 export interface MetricsEndpointCandidate {
   readonly spec: ScrapeEndpointSpec;
   readonly declaredBy: string;
-  /** The endpoint as resolved for the stable pod that is used as a sample. */
+  /** The endpoint's address on the one stable pod that is inspected. */
   readonly endpoint: PodMetricsEndpoint;
 }
 
@@ -24,8 +27,8 @@ const MAX_ENDPOINT_CANDIDATES = 3;
 const METRICS_PORT_NAME = /(^|-)(metrics|prom|prometheus)(-|$)/;
 
 /**
- * Finds candidate metrics endpoints from the pod's annotations, the monitors in its namespace, and its port names.
- * Kinds that cannot be listed are skipped.
+ * Finds possible metrics endpoints from the pod's annotations, its port names, and the PodMonitors and ServiceMonitors
+ * in its namespace. Kinds that cannot be listed are skipped.
  */
 export const findMetricsEndpointCandidates = async (
   pod: KubeObject,
@@ -75,8 +78,9 @@ const listCandidatesFromPortNames = (pod: KubeObject): readonly UnresolvedCandid
     .map(({ name }) => ({ spec: { kind: 'port', port: name, path: '/metrics' }, declaredBy: 'the port name' }));
 
 /**
- * In a monitor's endpoint, `port` is the name of a pod port or Service port, and takes precedence over `targetPort`
- * (prometheus-operator@0664831, pkg/apis/monitoring/v1/podmonitor_types.go).
+ * Lists the metrics endpoints that a PodMonitor or ServiceMonitor declares for a pod or Service. An endpoint's `port`
+ * is a port name, and takes precedence over `targetPort` (prometheus-operator@0664831,
+ * pkg/apis/monitoring/v1/podmonitor_types.go).
  */
 const listCandidatesFromMonitor = (
   monitor: KubeObject,

@@ -16,7 +16,8 @@ const SETUP_TIMEOUT_MS: Ms = 5_000;
 /** The longest time that a Prometheus result waits for the direct scrape of the pods. */
 const SCRAPE_TIMEOUT_MS: Ms = 1_500;
 /**
- * If none of a version's pods responds in this many consecutive polls, direct scrapes of that version pause for `ms`.
+ * If no canary pod, or no stable pod, responds in this many consecutive polls, direct scrapes of those pods pause for
+ * `ms`.
  */
 const UNRESPONSIVE_BACKOFF = { polls: 3, ms: 15_000 } as const;
 
@@ -24,8 +25,8 @@ const withTimeoutSignal = (ms: Ms, signal: AbortSignal): AbortSignal =>
   AbortSignal.any([signal, AbortSignal.timeout(ms)]);
 
 /**
- * True for a counter or histogram query in PromQL. Vendors have their own query languages, so their queries are
- * excluded. Web and external metrics never get here, because `withEndpointMetrics` routes them elsewhere.
+ * True for a counter or histogram query in PromQL. Queries for vendors such as Datadog are excluded, because they use
+ * other query languages. Web and external metrics never get here, because `withEndpointMetrics` routes them elsewhere.
  */
 const isPrometheusCounterQuery = (query: BoundQuery): query is CounterQuery =>
   isCounterQuery(query) && query.store === undefined;

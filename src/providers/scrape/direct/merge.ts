@@ -94,8 +94,8 @@ const createSeriesMerger = <Kind extends Series>(): MergeSeries<Kind> => {
 export type MergeSamples = (stored: Sample, scraped: Sample | undefined, from: Ms) => Sample;
 
 /**
- * Creates a merger for one metric of one version. It extends the Prometheus sample with the newer counts scraped from
- * the pods.
+ * Creates a function that extends a Prometheus sample with newer counts scraped from the pods. Each function handles
+ * one metric of either canary or stable.
  */
 export const createSampleMerger = (): MergeSamples => {
   const mergeRequests = createSeriesMerger<Series>();

@@ -35,14 +35,17 @@ interface DirectScrapeChoice {
 }
 
 /**
- * The minimum time between two direct scrape rounds. It is slightly shorter than the faster polling interval that is
- * used while the canary appears to be failing, so that each of those polls gets a new scrape.
+ * The minimum time between two direct scrapes of the same pods. Polling speeds up while the canary appears to be
+ * failing. This is slightly shorter than that faster interval, so that each poll gets a new scrape.
  */
 const MIN_ROUND_INTERVAL_MS: Ms = 200;
 
 const declineDirectScrape = (how: string): DirectScrapeChoice => ({ metrics: [], how, scraper: null });
 
-/** Tests direct scraping with stable's queries. If there is any doubt, a metric is read only from Prometheus. */
+/**
+ * Chooses the metrics to scrape directly from the pods, by trying stable's queries. If there is any doubt, a metric is
+ * read only from Prometheus.
+ */
 export const chooseDirectScrapeMetrics = async (
   provider: MetricsProvider,
   queries: readonly CounterQuery[],
@@ -123,8 +126,8 @@ const probeMetricsEndpoint = async (
 };
 
 /**
- * The request rates, per pod and in total, from which it is harmless if an app counts scrapes as requests. At these
- * rates, one scrape per pod per second shifts the canary's measured traffic share by at most two percentage points.
+ * Above these request rates, per pod and in total, it is harmless if an app counts scrapes as requests. One scrape per
+ * pod per second then shifts the canary's measured traffic share by at most two percentage points.
  */
 const BUSY_REQUESTS_PER_SECOND = { perPod: 20, total: 50 } as const;
 const MAX_PROBE_SCRAPES = 8;

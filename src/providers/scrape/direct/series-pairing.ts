@@ -12,9 +12,9 @@ export type SeriesLabelMap = ReadonlyMap<string, string>;
 const TARGET_LABELS: readonly string[] = ['namespace', 'container'];
 
 /**
- * True if a Prometheus series has all the labels of a directly scraped series. The comparison allows for the target
- * labels that Prometheus adds, and for its renaming of a pod's conflicting labels to `exported_…` unless `honor_labels`
- * is set.
+ * True if a Prometheus series has all the labels of a directly scraped series. Target labels that Prometheus adds are
+ * ignored. A pod's label also matches under the name `exported_…`, which Prometheus gives to conflicting labels unless
+ * `honor_labels` is set.
  */
 const areScrapedLabelsInStoredSeries = (scrapedLabels: SeriesLabelMap, storedLabels: SeriesLabelMap): boolean =>
   [...scrapedLabels].every(
