@@ -18,7 +18,10 @@ import {
 import { formatDurationProgress, formatHoldDuration, formatMetricValue } from './numbers.ts';
 import { findMostUrgentWait, formatCohortOrMirrorSuffix, isLatencyMetric } from './subject.ts';
 
-/** Only this many metrics fit into the step table of a comment. Further metrics are reported in the details. */
+/**
+ * Only this many metrics fit into the step table of a pull request comment. The other metrics appear in the report's
+ * details.
+ */
 const MAX_METRIC_COLUMNS = 4;
 const MAX_NAME_LENGTH = 60;
 
@@ -69,8 +72,8 @@ const isStepUnanalysed = (rollout: Rollout, record: StepRecord): boolean =>
   (record.verdict === 'failed' && rollout.reason?.code === 'metric-no-data');
 
 /**
- * Labels a step that was not analysed. A step at weight 0, such as a cohort's step, is not meant to be analysed, so its
- * label does not blame a lack of data.
+ * Labels a step that was not analysed. A step at weight 0, such as the `match` step, is not meant to be analysed, so
+ * its label does not blame a lack of data.
  */
 const describeUnanalysedStep = ({ weight, verdict }: StepRecord): string =>
   weight === 0 && verdict === 'passed' ? 'not analysed' : 'not analysed: too little data';
@@ -112,8 +115,8 @@ const buildStartedStepCells = (
 };
 
 /**
- * Returns the kind of the rollout's most urgent wait, or null. A rollout that its job has left in place records no
- * waits, and counts as paused.
+ * Returns the most urgent kind of wait that holds the current step, or null. Returns `paused` if the job has ended and
+ * left the rollout running in the cluster.
  */
 const findCurrentWaitKind = ({ phase, waits }: Rollout): Wait['kind'] | null =>
   phase === 'left' ? 'paused' : (findMostUrgentWait(waits)?.kind ?? null);

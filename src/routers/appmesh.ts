@@ -90,8 +90,8 @@ const createWeightedTargetParser =
       return { role: 'foreign', name: virtualNodeARN, pair: '', key, identity: [] };
     }
     return {
-      // A VirtualNode is assumed to have the same name as its Service. A pod gets its proxy from its VirtualNode when
-      // it starts.
+      // A VirtualNode is assumed to have the same name as its Service. A pod's sidecar proxy is configured from its
+      // VirtualNode when the pod starts.
       role: classifyBackendService({ name, namespace }, serviceNames),
       name,
       pair: String(port ?? null),

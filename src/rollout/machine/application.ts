@@ -6,8 +6,9 @@ import { enterStageByName } from './stage.ts';
 const TASK_POLL_INTERVAL_MS: Ms = 1_000;
 
 /**
- * Records the progress of the tasks that release a whole application, and leaves the stage's write pending so that the
- * tasks continue. New progress increases the state's `revision`, so that the state is saved before the next task runs.
+ * Records the progress of a release with the `helm` or `apply` input. The stage's write stays pending, so that the
+ * release's remaining tasks run. New progress increases the state's `revision`, so that the state is saved before the
+ * next task.
  */
 export const recordApplicationProgress = (
   rollout: Rollout,

@@ -28,8 +28,8 @@ const MIN_BYPASS_REQUESTS = 5;
 const MAX_LOOKBACK_MS: Ms = 5 * 60_000;
 
 /**
- * Returns the first metric that counts requests and does not come from a delayed provider with time buckets. Returns
- * null if there is none.
+ * Returns the first metric that counts requests, or null if there is none. Metrics from a provider that reports late,
+ * in time buckets, are skipped.
  */
 const findRequestCountMetric = ({ metrics }: Plan): MetricSpec | null =>
   metrics.find(({ kind, store }) => kind !== 'measured' && store === undefined) ?? null;
@@ -46,8 +46,8 @@ export const listBypassMetrics = ({ plan, stage, traffic, undoes }: Rollout): re
 };
 
 /**
- * Returns the start of the period in which stable is drained, so that any request to it must have bypassed the route.
- * The period starts one drain period after the stage began, but at most five minutes ago.
+ * Returns the time from which any request to stable must have bypassed the route, because stable has been drained. That
+ * is one drain period after the stage began, but at most five minutes ago.
  */
 const getBypassWindowStart = ({ stage, plan }: Rollout, now: Ms): Ms =>
   Math.max(stage.since + Math.max(plan.timings.drainMs, plan.timings.settleMs), now - MAX_LOOKBACK_MS);
@@ -106,7 +106,7 @@ const estimateBypassRate = (
   if (requests === 0 || seconds <= 0 || weight === ALL_TRAFFIC) return 0;
   const share = observedShare / ALL_TRAFFIC;
   const scrapes = Math.max(1, (seconds * 1000) / Math.max(1_000, plan.timings.counterMs));
-  // The tolerance mirrors the one that `checkObservedShare` uses for a canary share that is too high.
+  // The same tolerance is used by `checkObservedShare` for a canary share that is too high.
   const tolerance =
     Math.max(0.03, 4 * Math.sqrt((expectedShare * (1 - expectedShare)) / requests)) +
     (1.5 * expectedShare * (1 - expectedShare)) / scrapes;

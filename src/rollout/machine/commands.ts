@@ -78,8 +78,8 @@ export const canUndoPromotion = ({ plan, stage }: Rollout): boolean =>
   getWorkloadKind(plan.target).updatesStable && !hasStageFlag(stage, 'isCleanup');
 
 /**
- * True if a promotion is not advancing, because a run has only just taken it over, or because it is waiting for the
- * user's deploy step or for a person.
+ * True if a promotion is not advancing. Either a run has only just taken it over, or it is waiting for the user's
+ * deploy step or for a person.
  */
 const isPromotionStopped = (rollout: Rollout): boolean =>
   rollout.observation === null || isAtUserDeployStep(rollout) || hasStageFlag(rollout.stage, 'isFallbackToCanary');
@@ -146,7 +146,8 @@ export const skipRemainingSteps = (rollout: Rollout, now: Ms): Rollout =>
 const abortRollout = (rollout: Rollout, by: string, now: Ms): Rollout => {
   const reason: Reason = { code: 'aborted-by-user', text: `Aborted by ${by}`, metric: null };
   if (rollout.committedAt === null) return rollBackOrHalt(rollout, reason, now);
-  // Past the point of no return, the possible actions depend on the version that stable runs, so stable is read first.
+  // Once the promotion has begun, the effect of `abort` depends on the version that stable runs, so the stable
+  // Deployment is read first.
   return enterStageByName({ ...dropCancellableEffects(rollout), reason, paused: null }, 'read-stable', now);
 };
 

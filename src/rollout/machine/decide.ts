@@ -107,8 +107,8 @@ const makeOneTransition = (rollout: Rollout, now: Ms): Rollout => {
 };
 
 /**
- * Continues the promotion after a failover has moved all traffic to the version that still has pods. If a sweep
- * reopened a halted rollout only for that failover, the rollout halts again.
+ * Continues the promotion after all traffic was moved to the only version that still has ready pods. If `sweep`
+ * reopened a halted rollout only to move that traffic, the rollout halts again.
  */
 const continueAfterFailover = (rollout: Rollout, now: Ms): Rollout => {
   if (rollout.checks && rollout.haltedBy !== undefined && rollout.paused === null)
@@ -173,8 +173,8 @@ const wouldRaiseWeightNext = (rollout: Rollout): boolean => {
 };
 
 /**
- * Keeps a paused rollout where it is. If a sweep opened it only to sample the metrics, the job ends and leaves it
- * paused.
+ * Keeps a paused rollout in its current stage. If `sweep` reopened the rollout only to sample its metrics, the job ends
+ * and the rollout stays paused.
  */
 const stayPaused = (rollout: Rollout, now: Ms): Rollout => {
   if (!rollout.checks || rollout.paused === null) return rollout;
@@ -183,7 +183,7 @@ const stayPaused = (rollout: Rollout, now: Ms): Rollout => {
   return endJobWithRolloutPaused(rollout, by, { code: 'paused', text, metric: null }, now);
 };
 
-/** True once a sweep has sampled every metric of a paused step, however much of the step's interval is left. */
+/** True once `sweep` has sampled every metric of a paused step, however much of the step's interval is left. */
 const hasSweepSampledMetrics = (rollout: Rollout, now: Ms): boolean =>
   rollout.checks &&
   rollout.paused !== null &&

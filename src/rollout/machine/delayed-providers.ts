@@ -49,7 +49,7 @@ export const getProviderDataReadyTime = (rollout: Rollout): Ms => {
   return provider === null ? 0 : getRequiredMetricDataEndTime(rollout, provider) + provider.delayMs;
 };
 
-/** True if a provider with time buckets has not been queried for the end of the step yet. */
+/** True if a metrics provider that reports late, in time buckets, has not yet been queried for the end of the step. */
 export const isAwaitingDelayedData = (rollout: Rollout, { store }: MetricSpec, { nextAt }: MetricState): boolean =>
   store !== undefined && nextAt <= getProviderDataReadyTime(rollout);
 
@@ -68,8 +68,8 @@ export const describeMissingProviderData = (rollout: Rollout, spec: MetricSpec, 
 };
 
 /**
- * True if the metric can have data for the current weight. A provider with time buckets must have reported one full
- * bucket for that.
+ * True if the metric can have data for the current weight. A provider that aggregates in time buckets must first have
+ * reported one full bucket at that weight.
  */
 export const hasDataForCurrentWeight = (rollout: Rollout, { store }: MetricSpec, state: MetricState): boolean =>
   store === undefined || getLastReportedBucketEnd(rollout, state) >= getFirstBucketEndAtWeight(rollout, store);
@@ -97,8 +97,8 @@ const mayHoldEarlierCanaryFailures = (
 };
 
 /**
- * Drops the data points from before the canary got users. Failures of mirrored requests, or of an earlier canary with
- * the same name, must not count against this canary, however late the metrics provider reports them.
+ * Drops the data points from before the canary got user traffic. A provider may report them late, and failures of
+ * mirrored requests or of an earlier canary must not count against this canary.
  */
 const dropDataBeforeCanaryStart = (
   rollout: Rollout,

@@ -45,8 +45,8 @@ const formatMetricValues = (rollout: Rollout, spec: PlannedMetric, state: Metric
 };
 
 /**
- * Explains a request count of zero. It need not mean that there is no traffic, because an increase takes two scrapes
- * and a new pod must first be discovered.
+ * Explains a request count of zero. There may still be traffic, because a counter's increase takes two scrapes, and a
+ * new pod must first be discovered.
  */
 const describeMissingCounts = ({ stage, plan }: Rollout, spec: PlannedMetric, now: Ms): string => {
   if (spec.kind !== 'measured' && spec.store !== undefined) return 'waiting for the metrics provider';

@@ -8,8 +8,8 @@ import type { Ms } from '../../util/units.ts';
 /** The canary counts as drained after this long without a request, however few scrapes that covers. */
 const DRAINED_AFTER_MS: Ms = 10_000;
 /**
- * A period without requests shows that the canary has drained only if its earlier request rate predicts at least this
- * many requests in that period.
+ * A period without requests proves that the canary has drained only if at least this many requests were expected in it,
+ * at the earlier request rate.
  */
 const MIN_EXPECTED_REQUESTS = 20;
 /** The number of scrapes before the drain from which the expected request rate is computed. */

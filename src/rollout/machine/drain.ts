@@ -4,9 +4,9 @@ import type { Ms } from '../../util/units.ts';
 import { countIdleScrapesForDrain, shouldReadDrainCounters } from './drain-counters.ts';
 
 /**
- * Describes what the canary's drain is still waiting for, or returns null once the canary is drained. A metric that
- * counts requests confirms the drain with one or two scrapes that show no new request. Without that confirmation, the
- * rollout waits for the `drain` period, and at least as long as the router needs to apply a change.
+ * Describes what the canary's drain is still waiting for, or returns null once the canary is drained. One or two
+ * scrapes without a new request confirm the drain. Otherwise the rollout waits for the `drain` period, and at least as
+ * long as the router needs to apply a change.
  */
 export const describeDrainWait = (rollout: Rollout, now: Ms): string | null => {
   if (now >= getDrainDeadline(rollout)) return null;

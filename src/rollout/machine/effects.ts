@@ -23,9 +23,9 @@ const SAVE_INTERVAL_MS: Ms = 10_000;
 type NewEffect<Kind extends Effect['kind']> = Omit<Extract<Effect, { kind: Kind }>, 'id' | 'since'>;
 
 /**
- * Adds the effects that are due to the rollout's `open` list, from which the reconcile loop starts them. At most one of
- * each of these is open at a time: a write that advances the rollout, a rollback write, a poll, a metric query, a save
- * and a timer.
+ * Adds the effects that are due to the rollout's `open` list, from which the reconcile loop starts them. Only one poll,
+ * one metric query, one save and one timer are open at a time. So are one write that advances the rollout and one
+ * rollback write.
  */
 export const withDueEffects = (rollout: Rollout, now: Ms): Rollout => {
   if (isTerminalPhase(rollout.phase)) return { ...rollout, open: [] };
@@ -98,8 +98,8 @@ const scheduleAutoscalerResize = (rollout: Rollout, now: Ms): Rollout => {
 };
 
 /**
- * Records when the point of no return was passed, the canary first got users or the rollback was sent. These times are
- * recorded as soon as the write is sent, because it may take effect whatever its response is.
+ * Records the time of the first write that starts the promotion, gives the canary user traffic or rolls traffic back.
+ * The time is recorded when the write is sent, because the write may take effect whatever its response is.
  */
 const recordWriteSent = (rollout: Rollout, intent: WriteIntent, now: Ms): Rollout => {
   const { traffic } = rollout;

@@ -137,7 +137,7 @@ const checkSmokeTestResult = (rollout: Rollout): Reason | null => {
 
 /**
  * True if the canary has had ready pods and gets user requests. With `route: replicas`, that is true only while a step
- * holds its weight (the `bake` stage), because the canary's pods are still starting while the weight is being set.
+ * holds its weight, because the canary's pods are still starting before then.
  */
 const isCanaryServingUsers = ({ committedAt, plan, stage, traffic }: Rollout): boolean =>
   committedAt === null &&
@@ -146,8 +146,8 @@ const isCanaryServingUsers = ({ committedAt, plan, stage, traffic }: Rollout): b
   (plan.abilities.unit === 'requests' || hasStageFlag(stage, 'holdsStep'));
 
 /**
- * Returns a failure if a version has traffic but no ready pods, if an adapter reports a permanent error, or if stable
- * runs an image that was not analysed.
+ * Returns a failure if a version has traffic but no ready pods, or if stable runs an image that was not analysed. A
+ * permanent error of the router or the workload is also a failure.
  */
 const checkVersionHealth = (rollout: Rollout): Reason | null => {
   const observation = findFreshObservation(rollout);
@@ -191,7 +191,7 @@ const checkServiceEndpoints = (
   if (canary?.endpoints === 0)
     return createFailureReason('canary-not-ready', `Service ${canaryService} has no endpoints`);
   if (!hasStageFlag(stage, 'holdsStep') || verification?.kind !== 'pending' || verification.taken !== true) return null;
-  // The routine poll during a step does not read EndpointSlices, so it cannot show which Service is missing. The
+  // The routine poll during a step does not read EndpointSlices, so it cannot show which Service has no endpoints. The
   // decision is left to the full poll that follows at once.
   if (canary?.endpoints === null) return null;
   if (stable?.endpoints === 0)
@@ -222,14 +222,14 @@ const getStageTimeoutReasonCode = ({ plan, stage }: Rollout, definition: StageDe
   plan.abilities.unit === 'pods' && hasStageFlag(stage, 'setsStepWeight') ? 'canary-not-ready' : definition.code;
 
 /**
- * How long a rollback, or a promotion past the point of no return, waits for an unreachable API server. Replacing a
- * control plane takes minutes. Earlier stages give up sooner.
+ * How long a rollback, or a promotion that has begun, waits for an unreachable API server. Replacing a control plane
+ * takes minutes. Earlier stages give up sooner.
  */
 const MAX_API_OUTAGE_MS: Ms = 10 * 60_000;
 
 /**
- * A stage that releases a whole application may take as long as `timeout`, but it fails if its tasks get no response
- * for this long.
+ * A stage of a release with the `helm` or `apply` input may take as long as `timeout`. The stage fails earlier if its
+ * API requests get no response for this long.
  */
 const MAX_TASK_STALL_MS: Ms = 60_000;
 
@@ -243,8 +243,8 @@ const getStageTimeoutMs = (rollout: Rollout, definition: StageDefinition): Ms =>
 };
 
 /**
- * Returns when the stage's timeout starts. During a rollback or past the point of no return, a write that succeeds late
- * gets the full timeout to take effect.
+ * Returns when the stage's timeout starts. During a rollback, or once the promotion has begun, a write that succeeds
+ * late gets the full timeout to take effect.
  */
 const getStageTimeoutStart = (rollout: Rollout): Ms => {
   const { since, write } = rollout.stage;

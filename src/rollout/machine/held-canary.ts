@@ -24,7 +24,7 @@ export const shouldKeepFailedCanary = ({ plan, reason, held, observation }: Roll
   CANARY_FAILURE_CODES.some((code) => code === reason?.code);
 
 /**
- * Marks a rolled-back rollout as keeping its canary. The state is kept, so that `abort`, a sweep or the next release
+ * Marks a rolled-back rollout as keeping its canary. The state is kept, so that `abort`, `sweep` or the next release
  * can delete the canary.
  */
 export const withFailedCanaryKept = (rollout: Rollout, now: Ms): Rollout => ({

@@ -143,9 +143,8 @@ const checkTimeoutCoversProviderDelay = (plan: Plan): Finding | null => {
 };
 
 /**
- * Returns a finding if the weights leave a metric without stable traffic to compare with. Stable gets no traffic at
- * 100%. A threshold relative to stable then cannot be checked, and neither can request counts if 100% is the first
- * weight.
+ * Returns a finding if a metric would have no stable traffic to compare with, because stable gets none at 100%. That
+ * affects a threshold relative to stable at any 100% step, and request counts if 100% is the first weight.
  */
 const checkStableHasTrafficToCompare = (
   steps: readonly StepSpec[],
@@ -175,7 +174,10 @@ const checkStableHasTrafficToCompare = (
   return null;
 };
 
-/** Rounds a weight to the nearest one that the router supports. It never rounds to 0% or 100%. */
+/**
+ * Rounds a weight to the nearest one that the router supports. A weight between 0% and 100% is never rounded to either
+ * of them.
+ */
 export const roundToRouterWeight = (weight: BasisPoints, granularity: BasisPoints): BasisPoints => {
   if (weight === 0) return 0;
   const nearest = Math.round(weight / granularity) * granularity;
@@ -192,8 +194,8 @@ const planWeightedSteps = (spec: Spec, { stableReplicas, abilities }: PlanInputs
   const countPodsForShare = (share: BasisPoints): number =>
     Math.max(1, Math.ceil((share / ALL_TRAFFIC) * stableReplicas));
   const hasCohort = spec.match !== undefined;
-  // The traffic share of a `match` cohort is unknown, so the canary starts with enough pods for the highest weight that
-  // it will get in this rollout.
+  // The share of the requests that `match` selects is unknown, so the canary starts with enough pods for its highest
+  // weight in this rollout.
   const maxWeight = spec.surroundings.promoteAt === 'last-step' ? (spec.steps.at(-1)?.weight ?? 0) : ALL_TRAFFIC;
   const steps = spec.steps.map(({ weight: configuredWeight, intervalMs, approval }): PlannedStep => {
     const weight = roundToRouterWeight(configuredWeight, abilities.granularity);

@@ -85,8 +85,8 @@ export const recordMetricSamples = (
 };
 
 /**
- * Failures count as coming in large bursts from this burst size on. A regression then needs at least ten times as many
- * failures to be detected.
+ * The number of failures per burst from which a warning is shown. With bursts of this size, a regression needs ten
+ * times as many failures to be detected.
  */
 const MIN_LARGE_BURST_SIZE = 10;
 
@@ -193,8 +193,8 @@ const getQueryIntervalMs = (rollout: Rollout, spec: MetricSpec, now: Ms): Ms => 
 };
 
 /**
- * Brings the next query forward for metrics whose pods were scraped directly. The samples show whether that happened.
- * The plan cannot, because pods may stop responding, and a job that takes over may have other RBAC permissions.
+ * Schedules the next query sooner for metrics whose pods the action scraped directly. The samples decide this and not
+ * the plan, because pods may stop responding, and a later job may have other RBAC permissions.
  */
 const withFasterDirectScrapes = (rollout: Rollout, samples: readonly Sample[], queriedAt: Ms, now: Ms): Rollout => {
   const names = samples.filter(({ isAhead }) => isAhead === true).map(({ metric }) => metric);
@@ -259,12 +259,11 @@ const recordDryRunFailure = (rollout: Rollout, metric: MetricState, now: Ms): Me
 };
 
 /**
- * Selects which result of a `query` metric to analyse: the one over the query's full time range, or the one over a
- * range shortened to exclude older data.
+ * Selects which result of a `query` metric to analyse: the one for its full time range, or the one for a range that
+ * excludes older data. The shortened range is preferred for the canary.
  *
- * The shortened range is preferred, except for the updated stable. That has had traffic for only seconds, in which a
- * good version may miss a threshold that is meant for minutes. Its shortened range is therefore used only if the full
- * range, which includes the old version, also fails.
+ * The updated stable has had traffic for only seconds, in which a good version may miss a threshold meant for minutes.
+ * Its shortened range is therefore used only if the full range, which includes the old version, fails.
  */
 const selectSampleToAnalyse = (
   spec: MeasuredSpec,

@@ -65,7 +65,8 @@ const computeShareLowerBound = (rollout: Rollout, state: MetricState): number =>
 
 /**
  * Assumptions about a single client that keeps its connection to the canary, and so raises the canary's traffic share
- * above its weight: the client's requests per second, and the least and most excess share that is tolerated for it.
+ * above its weight. `rps` is the client's request rate. The extra share that is tolerated lies between `minShare` and
+ * `maxShare`.
  */
 const STICKY_CLIENT = { rps: 2, minShare: 0.08, maxShare: 0.4 } as const;
 
@@ -79,9 +80,9 @@ const estimateStickyClientShare = (state: MetricState): number =>
   );
 
 /**
- * Checks the canary's observed traffic share against its weight (verification level V3). A higher share, or no request
- * where at least 20 were expected, means that the weight is not in effect. A lower share is only reported, because
- * traffic may bypass the route to stable.
+ * Checks the canary's observed traffic share against its weight. A higher share, or no request where at least 20 were
+ * expected, means that the weight is not in effect. A lower share is only reported, because traffic may bypass the
+ * route to stable.
  *
  * The tolerance is at least three percentage points or four standard errors. It also allows for the versions' samples
  * being one and a half scrapes apart.
@@ -91,7 +92,8 @@ export const checkObservedShare = (rollout: Rollout): Reason | null => {
   const state = findTrafficShareMetric(rollout);
   const { steps, abilities, target } = rollout.plan;
   if ((steps[rollout.step]?.mirror ?? 0) > 0 || isCountingCohortTraffic(rollout) || state === undefined) return null;
-  // If the canary's own pods serve the preview, the testers' requests add to its share, so the share cannot be checked.
+  // If the canary's own pods serve the `preview` input, the testers' requests add to the canary's traffic share, so the
+  // share cannot be checked.
   if (observed === null || abilities.unit === 'pods' || (target.preview?.own === null && !hasMatchCohort(target)))
     return null;
   const spec = rollout.plan.metrics.find(({ name }) => name === state.name);

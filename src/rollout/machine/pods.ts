@@ -35,7 +35,7 @@ export const recordObservedPods = (rollout: Rollout, { health, ...observation }:
 
 /**
  * True if the pods must be read once more at the end of the last step. Without a scale-up after that step, nothing else
- * reads them before the point of no return.
+ * reads them before the promotion begins.
  */
 export const needsFinalPodPoll = (rollout: Rollout): boolean => {
   const { pods, plan, step, stage } = rollout;

@@ -43,8 +43,8 @@ const getSettlingPollIntervalMs = ({ stage, lookedAt, plan: { timings } }: Rollo
 };
 
 /**
- * True if the router reports a problem with a backend during a step, and the last poll cannot show which Service is
- * affected because it did not read EndpointSlices.
+ * True if the router reports a problem with a backend during a step, and the last poll did not read EndpointSlices.
+ * Only a full poll can show which Service is affected.
  */
 const needsFullPollForBackend = ({ stage, observation }: Rollout): boolean =>
   hasStageFlag(stage, 'holdsStep') &&

@@ -1,5 +1,5 @@
-// Implements the `read-stable` stage. Past the point of no return, the version that stable runs decides whether the
-// promotion is finished or undone.
+// Implements the `read-stable` stage. When a promotion that has begun is resumed or aborted, the version that stable
+// runs decides whether it is finished or undone.
 
 import type { Reason } from '../../model/reason.ts';
 import type { Observation, Rollout } from '../../model/rollout.ts';
@@ -52,8 +52,8 @@ const decideAfterDeployStep = (rollout: Rollout, observation: Observation, now: 
   const waitsForSync = reason?.code === 'superseded' && haltedBy === undefined;
   const stopReason = (waitsForSync ? null : reason) ?? checkHoldExpired(rollout, now);
   if (stopReason === null) return waitForDeployStep(rollout, now);
-  // If stable runs neither the old version nor the analysed one, it gets the traffic back only after the rollout has
-  // halted and a user has asked again to undo the promotion.
+  // If stable runs neither the old version nor the analysed one, the rollout halts first. Stable gets the traffic back
+  // only if a user then asks again to undo the promotion.
   if (runsOtherVersion && (isStableOnOldVersion(rollout.plan, stable) || haltedBy !== undefined))
     return undoPromotion(rollout, stopReason, now);
   if (stopReason.code === 'hold-expired' && stable?.isReleased === true && !rollout.checks)
@@ -76,8 +76,8 @@ const undoPromotion = (rollout: Rollout, reason: Reason, now: Ms): Rollout =>
   enterStageByName({ ...rollout, reason, paused: null, undoes: true }, 'revert-stable', now);
 
 /**
- * Waits for the user's deploy step, which may still update stable. A sweep leaves the rollout paused, and any other job
- * waits for stable.
+ * Waits for the user's deploy step, which may still update stable. `sweep` leaves the rollout paused, and any other
+ * command waits for stable.
  */
 const waitForDeployStep = (rollout: Rollout, now: Ms): Rollout => {
   if (rollout.checks && rollout.paused !== null) {

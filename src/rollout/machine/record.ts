@@ -163,8 +163,8 @@ const recordWriteOutcome = (rollout: Rollout, effect: WriteEffect, outcome: Writ
     return { ...updatedRollout, traffic: { ...updatedRollout.traffic, wayBackDoneAt: now } };
   }
   const refusals = effect.intent.kind === 'way-back' && outcome.kind === 'refused' ? 1 : 0;
-  // If the last check before the point of no return finds that stable cannot be updated, nothing has been written yet,
-  // and the rollout can still roll back.
+  // If the last check before the promotion finds that stable cannot be updated, stable has not been changed yet, and
+  // the rollout can still roll back.
   const wasCommitAborted = effect.intent.kind === 'commit' && outcome.code === 'stable-changed';
   return {
     ...rollout,
@@ -212,9 +212,9 @@ const clearPollError = (rollout: Rollout): Rollout => {
 
 /**
  * Repeats the stage's write if a later poll shows that it is not in effect. A late write or another client may have
- * undone the traffic shift or the restored route. The canary may also need more pods because stable was scaled up. A
- * last-resort rollback, which points the canary Service at stable, is not repeated, because it never changes the
- * weights.
+ * undone the traffic shift or the restored route. The canary may also need more pods because stable was scaled up.
+ *
+ * A rollback that points the canary Service at stable is not repeated, because it never changes the weights.
  */
 const repeatWriteIfUndone = (rollout: Rollout, now: Ms): Rollout => {
   const { stage } = rollout;

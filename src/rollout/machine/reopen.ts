@@ -14,10 +14,10 @@ import { restoreAnalysedDigests } from './tag-drift.ts';
 
 /**
  * Prepares a saved rollout to run again. No effects are open, and the stage restarts with a new poll of the cluster.
- * The evidence and the step's clock are kept. A rollout that has ended is returned unchanged.
+ * The evidence and the step's clock are kept. A rollout that cannot be reopened is returned unchanged.
  *
- * `stopReason` is set if the rollout must not continue. Before the point of no return, it is then rolled back. After
- * that point it is finished, or undone if it had halted.
+ * `stopReason` is set if the rollout must not continue. The rollout is then rolled back, unless its promotion has
+ * begun. In that case the promotion is finished, or undone if it had halted.
  */
 export const reopenSavedRollout = (saved: Rollout, stopReason: Reason | null, now: Ms): Rollout => {
   const phase = findPhaseToResume(saved);
@@ -101,7 +101,8 @@ const isAwaitingUserDeploy = (rollout: Rollout): boolean =>
 
 const resumePromotionOrRollback = (rollout: Rollout, stopReason: Reason | null, now: Ms): Rollout => {
   if (rollout.phase === 'rolling-back') return rollout;
-  // The failover stage runs again, because its saved weight may not have been written yet.
+  // The stage that moves all traffic to the only version with ready pods runs again, because its saved weight may not
+  // have been written yet.
   if (hasStageFlag(rollout.stage, 'isFailover')) {
     const willReadStable = isStableDeployedByUser(rollout) || rollout.haltedBy !== undefined;
     return { ...rollout, reason: rollout.reason ?? (willReadStable ? stopReason : null) };
@@ -117,7 +118,8 @@ const resumePromotionOrRollback = (rollout: Rollout, stopReason: Reason | null, 
   // write, and can be tried again.
   if (hasStageFlag(rollout.stage, 'isFallbackToCanary') && rollout.reason !== null && rollout.reason.metric === null)
     return enterStageByName({ ...rollout, reason: null }, 'stable-ready', now);
-  // A run that died during the `commit` stage may already have passed the point of no return.
+  // A run that died during the `commit` stage may already have begun the promotion, which rules out an automatic
+  // rollback.
   if (hasStageFlag(rollout.stage, 'isPointOfNoReturn')) return { ...rollout, committedAt: rollout.committedAt ?? now };
   return rollout;
 };

@@ -13,9 +13,9 @@ import { hasStageFlag } from '../../model/stage-flags.ts';
 import { ALL_TRAFFIC, type Ms, type VersionRole } from '../../util/units.ts';
 import { getCurrentPlannedStep, getCurrentStepReplicas } from './phases/progressing.ts';
 
-// A metric query reflects a new weight only once every pod has been scraped since the weight was set. Going by elapsed
-// time alone, that is certain only after more than one scrape interval. This module reads the timestamps of the
-// provider's samples instead, which show it as soon as it happens.
+// A metric query reflects a new weight only once every pod has been scraped since the weight was set. Waiting a fixed
+// time for that takes more than one scrape interval. This module reads the timestamps of the provider's samples
+// instead, so that the wait ends as soon as the last pod is scraped.
 
 /** The usual time from a scrape until the metrics provider returns its data. */
 const INGESTION_DELAY_MS: Ms = 300;
@@ -60,7 +60,7 @@ const readScrapeTimesByPod = (sample: Sample | undefined, scrapeIntervalMs: Ms):
   return timesByPod;
 };
 
-/** Records when the pods were last scraped, from the response to a scrape time query. */
+/** Records when each pod was last scraped, from the timestamps of the samples that the metrics provider returned. */
 export const recordScrapeTimes = (
   rollout: Rollout,
   names: readonly string[],
@@ -99,7 +99,7 @@ interface StepScrapeRequirement {
 
 /**
  * Returns how long after a weight change a scrape must happen to count for the new weight. If the query reads a single
- * sample, that sample needs time to reflect the weight. If it reads two, the first only has to be later than the
+ * sample, that sample needs time to reflect the weight. If the query reads two, the first only has to be later than the
  * change.
  */
 const getScrapeMarginMs = ({ points }: ScrapeRequirement): Ms => (points === 1 ? 1_000 : 200);
@@ -159,7 +159,10 @@ const estimateLastScrapeTime = (
   return Number.isNaN(latest) ? null : latest;
 };
 
-/** Returns the start of the time range for the scrape time query. The range covers two scrapes of each pod. */
+/**
+ * Returns the start of the time range for the query that finds out when each pod was scraped. The range covers two
+ * scrapes of each pod.
+ */
 export const getScrapeTimeQueryRangeStart = (rollout: Rollout, now: Ms): Ms =>
   now - 2 * getScrapeIntervalMs(rollout) - SCRAPE_RETRY_MS;
 

@@ -1,6 +1,6 @@
 // Autoscalers size each version for its own share of the traffic. Before a version gets all traffic, it needs enough
-// pods for the whole load. Stable's HorizontalPodAutoscaler is therefore pinned at that size, and the canary's full
-// size follows it.
+// pods for the whole load. The `minReplicas` of stable's HorizontalPodAutoscaler is therefore raised to that size, and
+// the canary is scaled to it before it gets all traffic.
 import { formatObjectRef } from '../../kube/objects/objects.ts';
 import type { PinnedAutoscaler, Plan, Target } from '../../model/plan.ts';
 import type { Rollout, WriteOutcome } from '../../model/rollout.ts';
@@ -32,7 +32,7 @@ export const getReplicasForFullLoad = ({ target, stableReplicas }: Plan): number
 
 /**
  * Estimates from the last poll how many pods are needed to serve all traffic. Stable's pod count is used only once its
- * autoscaler has added pods, because until then it reflects the pinned minimum and not the load.
+ * autoscaler has added pods. Until then, the count reflects the `minReplicas` that the rollout set, and not the load.
  */
 const estimateReplicasForCurrentLoad = ({ plan, observation, traffic }: Rollout, spec: UnknownRecord): number => {
   const stable = observation?.stable?.replicas ?? 0;

@@ -98,8 +98,8 @@ const resetMetricsForNewWeight = (rollout: Rollout, now: Ms): Rollout['metrics']
     }));
   const resetMetrics = metrics.map((metric) => resetMetricForNewStep(metric, now));
   if (!isCountingCohortTraffic(rollout)) return resetMetrics;
-  // The cohort's failed requests stay in the count of harm to users. They are dropped from the evidence on which the
-  // canary is compared with stable.
+  // Failed requests of the `match` step stay in the count of harm to users. They are dropped from the evidence on which
+  // the canary is compared with stable.
   return resetMetrics.map((metric) => ({
     ...metric,
     ...NO_COMPARISON_STATE,

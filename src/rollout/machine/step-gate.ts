@@ -22,7 +22,8 @@ import { checkCanaryIdleAfterSwitch, listBaselineWaits } from './switch-gate.ts'
 const isMirroringStep = (step: PlannedStep | undefined): boolean => (step?.mirror ?? 0) > 0;
 
 /**
- * True for a step at weight 0 without mirroring. The weight sends it no traffic, so there is no evidence to wait for.
+ * True for a step at weight 0 without mirroring. The weight sends the canary no traffic, so there is no evidence to
+ * wait for.
  */
 export const isZeroWeightStep = ({ phase, plan, step }: Rollout): boolean =>
   phase === 'progressing' && plan.steps[step]?.weight === 0 && !isMirroringStep(plan.steps[step]);
@@ -247,8 +248,8 @@ const buildNoDataReason = (metric: string, why: string, waitedMs: Ms): Reason =>
 });
 
 /**
- * Adds the likely causes to the message if a preset has data for stable but none for the canary. A preset's selectors
- * are known to be right, so few causes remain.
+ * Adds the likely causes to a no-data message if a metric preset has data for stable but none for the canary. A
+ * preset's selectors are known to be right, so few causes remain.
  */
 const withLikelyNoDataCauses = (rollout: Rollout, reason: Reason): Reason => {
   const [spec, state] = listDecidingMetrics(rollout).find(([{ name }]) => name === reason.metric) ?? [];

@@ -7,8 +7,8 @@ import { formatCount, formatDuration } from '../../util/format.ts';
 import type { Ms } from '../../util/units.ts';
 
 /**
- * Returns the metrics that can fail the rollout, compare the canary with stable's baseline, and do not ignore missing
- * data.
+ * Returns the metrics that compare the canary with stable's requests from before the selector switch. Dry-run metrics
+ * and metrics that ignore missing data are left out.
  */
 const listMetricsNeedingBaseline = (rollout: Rollout): readonly MetricState[] => {
   if (rollout.plan.judgement.mode === 'dry-run') return [];
@@ -19,7 +19,10 @@ const listMetricsNeedingBaseline = (rollout: Rollout): readonly MetricState[] =>
 
 type EvidenceWait = Extract<Wait, { kind: 'evidence' }>;
 
-/** Returns a wait for each metric whose baseline still has too few stable requests. */
+/**
+ * Returns a wait for each metric that has counted too few stable requests to serve as the baseline for a selector
+ * switch.
+ */
 export const listBaselineWaits = (rollout: Rollout): readonly EvidenceWait[] => {
   if (!isBaselineStep(rollout)) return [];
   const { minRequests } = rollout.plan.judgement;
@@ -37,8 +40,8 @@ export const listBaselineWaits = (rollout: Rollout): readonly EvidenceWait[] => 
 const MIN_IDLE_PERIOD_MS: Ms = 60_000;
 const MIN_EXPECTED_REQUESTS = 100;
 /**
- * After a selector switch, the canary still counts as serving no users with up to this fraction of the expected
- * requests, because its counters may include health probes.
+ * After a selector switch, a canary with at most this fraction of the expected requests counts as serving no users. Its
+ * few requests may be health probes.
  */
 const MAX_STRAY_REQUEST_RATIO = 0.03;
 

@@ -1,5 +1,5 @@
-// Detects an image tag that is pushed again during a rollout. The digests that the analysis began with are pinned, and
-// every later pod of either version is compared with them.
+// Detects an image tag that is pushed again during a rollout. The image digests of the first canary pods are recorded,
+// and every later pod of either version is compared with them.
 import { isSameDigestType, isSameImageId } from '../../kube/objects/image-id.ts';
 import type { ImageDigests, Observation, VersionStatus } from '../../model/observation.ts';
 import type { Rollout } from '../../model/rollout.ts';
@@ -110,7 +110,7 @@ export const restoreAnalysedDigests = ({ analysed, observation, phase }: Rollout
 
 /**
  * Records the image digests of the first ready canary pods as the analysed ones. Digests of later pods are added if
- * they are the same build or cannot be compared, so that later polls need not read the nodes again to check them.
+ * they are the same build or cannot be compared. Later polls then need not read the nodes again to check them.
  */
 export const recordAnalysedDigests = (rollout: Rollout, observation: Observation): Rollout => {
   const { analysed, phase, stage, committedAt } = rollout;

@@ -24,8 +24,8 @@ export const dropCancellableEffects = (rollout: Rollout): Rollout => ({
 });
 
 /**
- * Handles a failure. Before the point of no return, the rollout is rolled back. After that point, or during a rollback,
- * it halts with traffic on the healthy version.
+ * Handles a failure by rolling back. Once the promotion has begun, or during a rollback, the rollout halts instead,
+ * with traffic on the healthy version.
  */
 export const rollBackOrHalt = (rollout: Rollout, reason: Reason, now: Ms): Rollout => {
   if (rollout.phase === 'rolling-back' || rollout.committedAt !== null) return haltRollout(rollout, reason, now);
@@ -33,8 +33,8 @@ export const rollBackOrHalt = (rollout: Rollout, reason: Reason, now: Ms): Rollo
 };
 
 /**
- * Starts the rollback. A forward write in flight cannot be cancelled, so it stays open as superseded, and the rollback
- * patch is sent again after it.
+ * Starts the rollback. A write that is in flight cannot be cancelled, so the rollback patch is sent again after that
+ * write has ended.
  */
 export const startRollback = (rollout: Rollout, reason: Reason, now: Ms): Rollout => {
   const isAbort = ['cancelled', 'aborted-by-user', 'superseded'].includes(reason.code);
@@ -86,8 +86,8 @@ export const startFailover = (
   );
 
 /**
- * Halts the rollout past the point of no return, or when a rollback cannot continue. Traffic stays on the healthy
- * version until a person intervenes.
+ * Halts the rollout after a failure during its promotion, or when a rollback cannot continue. Traffic stays on the
+ * healthy version until a person intervenes.
  */
 export const haltRollout = (rollout: Rollout, reason: Reason, now: Ms): Rollout => {
   const haltingRollout = { ...rollout, reason: appendFollowUpFailure(rollout.reason, reason) };
@@ -104,8 +104,8 @@ export const haltRollout = (rollout: Rollout, reason: Reason, now: Ms): Rollout 
 };
 
 /**
- * True if an in-place update left stable faulty, so that traffic must move away from it. If stable merely cannot finish
- * the update, it keeps its users, as in any rolling update.
+ * True if stable's update with `promote-at: last-step` left it faulty, so that traffic must move away from it. If
+ * stable merely cannot finish the update, it keeps its users, as in any rolling update.
  */
 const hasInPlaceUpdateBrokenStable = (rollout: Rollout): boolean =>
   isStableUpdatedInPlace(rollout.plan) &&
@@ -131,8 +131,8 @@ const shouldIgnoreCancellation = (rollout: Rollout): boolean => {
 };
 
 /**
- * Handles the cancellation of the workflow run. Before the point of no return, all traffic returns to stable at once,
- * or the rollout is paused with `on-cancel: keep`. After that point, the rollout halts unless finishing is safer.
+ * Handles the cancellation of the workflow run. All traffic returns to stable at once, or the rollout is paused with
+ * `on-cancel: keep`. Once the promotion has begun, the rollout halts instead, unless finishing is safer.
  */
 export const handleCancellation = (rollout: Rollout, now: Ms): Rollout => {
   if (shouldIgnoreCancellation(rollout)) return rollout;

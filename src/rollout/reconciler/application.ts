@@ -8,8 +8,8 @@ const getTaskLogGroup = ({ phase }: Rollout): string => {
 };
 
 /**
- * In a release of a whole application, runs the tasks that must come before one of the rollout's writes. Returns null
- * if there are none or all are done, in which case the write itself follows.
+ * In a release with the `helm` or `apply` input, runs the tasks that must come before one of the rollout's writes.
+ * Returns null if there are none or all are done, in which case the write itself follows.
  */
 export const runApplicationTasks = async (
   { application, clock, log }: ReconcileContext,

@@ -1,4 +1,4 @@
-// Makes the last check before the point of no return: whether stable can still be updated.
+// Makes the last check before a promotion rules out an automatic rollback: whether stable can still be updated.
 
 import { getCachedObject, type ObjectCache } from '../../kube/objects/objects.ts';
 import type { Rollout } from '../../model/rollout.ts';
@@ -7,8 +7,8 @@ import type { ReconcileContext } from './context.ts';
 import { isRollbackDisabled, listCanaryServiceRefs } from './fencing.ts';
 
 /**
- * True if a rollback is certainly still possible. The write that passes the point of no return disables rollback, and
- * it may already have landed if its response was lost or the run crashed.
+ * True if a rollback is certainly still possible. The write that begins the promotion disables rollback, and it may
+ * already have landed if its response was lost or the run crashed.
  */
 const canRollBack = (
   { guard, workload }: ReconcileContext,

@@ -46,7 +46,9 @@ export interface ReconcileContext
   readonly guard: FencingGuard;
 }
 
-/** The dependencies of a job, for any rollout. They expose neither GitHub nor a client library. */
+/**
+ * The adapters and callbacks that a job needs for any rollout. None of them exposes GitHub's API or a client library.
+ */
 export interface JobDependencies extends RouteSupport {
   readonly holder: LockHolder;
   readonly cluster: Cluster;
@@ -64,7 +66,7 @@ export interface JobDependencies extends RouteSupport {
   readonly presets: readonly Preset[];
   /** The client for workflow checks. Unset if the job has no GitHub token. */
   readonly workflows?: Workflows;
-  /** The Job checks from this job's own `checks` input. */
+  /** The Kubernetes Jobs that this workflow job's own `checks` input lists. */
   readonly jobs?: readonly JobCheck[];
   readonly load?: LoadSender;
   readonly application?: ApplicationDriver;

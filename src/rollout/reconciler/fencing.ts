@@ -1,4 +1,5 @@
-// Builds the patches that write and remove the fencing tokens.
+// Builds the patches that write and remove fencing tokens: the annotations or labels that show which run may change an
+// object.
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import {
   buildFencingTokenPath,
@@ -28,9 +29,11 @@ import { toCanonicalJson } from '../../util/shape.ts';
 import type { Json } from '../../util/units.ts';
 
 /**
- * Builds the patch that claims an existing object by writing this run's fencing tokens on it, or returns null if it has
- * them. The patch tests the tokens as they were read, so that a delayed patch cannot overwrite those of a run that has
- * taken over since. If a token is missing, it tests the `resourceVersion` instead.
+ * Builds the patch that marks an existing object as this run's, or returns null if it is already marked. The marks are
+ * annotations or labels (fencing tokens).
+ *
+ * The patch tests the tokens as they were read, so that a delayed patch cannot overwrite those of a run that has taken
+ * over since. If a token is missing, the patch tests the `resourceVersion` instead.
  */
 export const buildClaimRequest = (
   cache: ObjectCache,
@@ -59,8 +62,9 @@ export const buildClaimRequest = (
 };
 
 /**
- * Builds the patch that disables rollback for an object, or returns null if it is already disabled. The patch also
- * tests the holder's token. Otherwise a run that lost its lock could disable the rollback of the run that took over.
+ * Builds the patch that removes the annotation or label which allows a rollback, or returns null if the object has
+ * none. The patch also tests that this run still owns the object. Otherwise a run that lost its lock could disable the
+ * rollback of the run that took over.
  */
 export const buildRollbackTokenRemoval = (
   cache: ObjectCache,
@@ -76,8 +80,8 @@ export const buildRollbackTokenRemoval = (
 };
 
 /**
- * Builds the patch that removes this run's fencing tokens from an object. Returns null if this run does not hold the
- * object.
+ * Builds the patch that removes the annotations or labels which mark an object as this run's. Returns null if this run
+ * does not own the object.
  */
 export const buildUnclaimRequest = (
   cache: ObjectCache,
@@ -97,8 +101,8 @@ const buildFencingTokenTests = (object: KubeObject, tokens: readonly FencingToke
   tokens.map((token) => buildTestOperation(buildFencingTokenPath(object.kind, token), token.value));
 
 /**
- * True if the object's `way-back` token is missing or belongs to another rollout, so that its rollback is permanently
- * disabled.
+ * True if the object's `way-back` annotation or label is missing or belongs to another rollout. Rollback patches test
+ * that value, so they can no longer succeed.
  */
 export const isRollbackDisabled = (object: KubeObject | null, guard: FencingGuard): boolean =>
   object !== null && readFencingToken(object, guard.wayBack) !== guard.wayBack.value;
@@ -109,7 +113,7 @@ export const listCanaryServiceRefs = ({ namespace, canaryService }: Target): rea
 
 /**
  * Builds the last-resort rollback for when the weights cannot be changed: a patch that points the canary Service at
- * stable's pods. Like every rollback patch, it tests the fencing token that allows a rollback. Returns null if the
+ * stable's pods. Like every rollback patch, it tests the annotation that allows a rollback. Returns null if the
  * selector is already stable's, or if either Service is missing.
  */
 export const buildLastResortRequest = (
@@ -140,7 +144,10 @@ export const buildLastResortRequest = (
 const getServiceSelector = (service: KubeObject | null): Readonly<Record<string, Json>> | null =>
   (service && asBuiltInKind('Service', service).spec?.selector) ?? null;
 
-/** Removes the tests of fencing tokens from a patch, for dry runs before the tokens exist. */
+/**
+ * Removes from a JSON patch the `test` operations that check which run owns the object. A pre-flight dry run needs
+ * this, because no run has marked the object yet.
+ */
 export const withoutFencingTokenTests = (
   request: WriteRequest,
   { guard }: { readonly guard: FencingGuard },

@@ -9,7 +9,7 @@ import type { ReconcileContext } from './context.ts';
 
 /**
  * The traffic splits that this run may have left in the route: the last one that it set, and any sent since without a
- * response. Null until this run has set a split, because the route may then still be as an earlier run or its watchdog
+ * response. Null until this run has set a split, because until then the route may be as an earlier run or its watchdog
  * left it.
  */
 export type WrittenSplits = readonly Traffic[] | null;
@@ -23,7 +23,7 @@ export const recordWrittenTrafficSplit = (writtenSplits: WrittenSplits, intent: 
 
 /**
  * True if a write must first check that no other client has changed the route. That applies to weight changes before
- * the point of no return, except in a rollback. `route: replicas` is exempt, because its split depends on stable's pod
+ * stable is updated, except in a rollback. `route: replicas` is exempt, because its split depends on stable's pod
  * count, which other clients may change.
  */
 const shouldDetectForeignChange = ({ phase, committedAt, plan }: Rollout, intent: WriteIntent): boolean =>
@@ -33,9 +33,9 @@ const listRequestObjectKeys = (planned: Result<readonly WriteRequest[], string>)
   planned.ok ? planned.value.map(({ ref }) => toCacheKey(ref)) : null;
 
 /**
- * True if another run's fencing token is on the object, which means that this run has lost the lock. The other run's
- * weights are then not reported as an outside change. This run cannot overwrite them, because its writes fail on that
- * token.
+ * True if another run has marked the object as its own, which means that this run has lost the lock. The other run's
+ * weights are then not reported as an outside change. This run cannot overwrite them, because each of its patches tests
+ * that mark.
  */
 const isClaimedByAnotherRun = (cache: ObjectCache, key: string, { holder }: FencingGuard): boolean => {
   const object = cache.objects.get(key) ?? null;

@@ -44,8 +44,8 @@ const buildLastReleaseRecord = (
 ): LastRelease | null => {
   const { run, target } = rollout.plan;
   if (!rollout.undoes) return { ...pickRunAttempt(run), ...(isRollbackRelease(target) && { isRollback: true }) };
-  // If `command: rollback` is undone, its ReplicaSet is not marked as abandoned. That version has served before, and
-  // remains a valid rollback target.
+  // If `command: rollback` is undone, its ReplicaSet stays available to later rollbacks, because that version has
+  // served users before.
   if (isRollbackRelease(target)) return null;
   const abandoned = workload.revisionsOfRelease?.(cache, target) ?? [];
   if (abandoned.length === 0) return null;
@@ -61,8 +61,8 @@ const buildLastReleaseOperations = (stable: KubeObject, record: LastRelease): re
 };
 
 /**
- * Adds the `last-release` annotation to the patch that removes stable's fencing tokens after a promotion, so that the
- * tokens also guard this write.
+ * Adds the `last-release` annotation to the patch that ends this run's ownership of stable after a promotion. That
+ * patch tests the ownership, so a run that lost its lock cannot write the annotation.
  */
 export const withLastReleaseAnnotation = (
   context: ReconcileContext,

@@ -1,4 +1,5 @@
-// Adopts the objects that an earlier holder of the lock created after this run had taken over.
+// Adopts the objects whose create request, sent by an earlier run, arrived only after this run had taken over the
+// rollout.
 
 import { buildFencingTokenPath, type FencingGuard, readFencingToken } from '../../kube/objects/fencing-tokens.ts';
 import { buildRemoveOperation } from '../../kube/objects/json-patch.ts';
@@ -19,9 +20,8 @@ import { buildClaimRequest, listCanaryServiceRefs } from './fencing.ts';
 import { listRouterCreatedRefs } from './router-objects.ts';
 
 /**
- * True if the object belongs to this rollout but has an earlier holder's fencing token. A create request cannot be
- * fenced, so one sent before a run lost its lock may arrive after the next run has claimed all objects. No run would
- * then manage the new object.
+ * True if the object belongs to this rollout but is marked as owned by an earlier run. A create request cannot test
+ * ownership, so it may succeed after the next run has taken over all objects. No run would then manage the new object.
  */
 const wasCreatedByPreviousHolder = (cache: ObjectCache, ref: ObjectRef, { holder, wayBack }: FencingGuard): boolean => {
   const object = getCachedObject(cache, ref);
@@ -44,8 +44,8 @@ const listRolloutCreatedRefs = (target: Target): readonly ObjectRef[] => [
 ];
 
 /**
- * Builds the patch that claims an object which an earlier holder created. Past the point of no return it also removes
- * the rollback token, because rollback is never re-enabled.
+ * Builds the patch that marks an object, which an earlier run created, as this run's. Once the promotion has begun, the
+ * patch also removes the mark that allows a rollback, because rollback is never re-enabled.
  */
 const buildAdoptionPatch = (
   cache: ObjectCache,
@@ -60,7 +60,10 @@ const buildAdoptionPatch = (
 
 const ADOPTING_INTENTS: readonly WriteIntent['kind'][] = ['traffic', 'restore-route', 'workload', 'unclaim'];
 
-/** Builds the claims for this rollout's objects that were created after the takeover had claimed all others. */
+/**
+ * Builds the patches that take ownership of objects which an earlier run created after this run had taken over the
+ * rollout.
+ */
 export const buildAdoptionRequests = (
   { guard }: Pick<ReconcileContext, 'guard'>,
   { plan: { target }, committedAt }: Rollout,
@@ -68,8 +71,8 @@ export const buildAdoptionRequests = (
   cache: ObjectCache,
 ): readonly WriteRequest[] => {
   if (!ADOPTING_INTENTS.includes(intent.kind)) return [];
-  // At the final `unclaim` stage, only objects that the router created can still be deleted, so no other object of an
-  // earlier run is claimed.
+  // In the final `unclaim` stage, only objects that the router created can still be deleted, so no other object of an
+  // earlier run is adopted.
   const refs = intent.kind === 'unclaim' ? listRouterCreatedRefs(target) : listRolloutCreatedRefs(target);
   return refs
     .filter((ref) => wasCreatedByPreviousHolder(cache, ref, guard))
@@ -78,9 +81,9 @@ export const buildAdoptionRequests = (
 };
 
 /**
- * Claims the objects that an earlier lock holder created after this run took over, so that they are updated and deleted
- * like the rest. The Lease is renewed first, which proves that their fencing token belongs to an earlier run and not to
- * a later one. Returns true if the objects must be read again.
+ * Takes ownership of the objects that an earlier run created after this run took over, so that they are updated and
+ * deleted like the rest. The Lease is renewed first, which proves that their owner is an earlier run and not a later
+ * one. Returns true if the objects must be read again.
  */
 export const adoptLateCreatedObjects = async (
   { cluster, store }: Pick<ReconcileContext, 'cluster' | 'store'>,

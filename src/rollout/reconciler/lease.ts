@@ -10,7 +10,8 @@ const RENEW_RETRY_MS: Ms = 2_000;
 const REQUEST_TIMEOUT_MS: Ms = 10_000;
 const RELEASE_TIMEOUT_MS: Ms = 20_000;
 /**
- * A running reconcile loop handles an event more often than this. A longer gap means that its machine was suspended.
+ * A running reconcile loop handles events at shorter intervals than this. A longer gap means that the runner was
+ * suspended.
  */
 const MIN_SUSPENSION_MS: Ms = 30_000;
 
@@ -39,7 +40,7 @@ export const renewLeaseUntilAborted = async (
 };
 
 /**
- * Returns how the lock was lost while the machine was suspended, or null. This is checked before any other decision.
+ * Returns how the lock was lost while the runner was suspended, or null. This check comes before any other decision.
  * After a suspension every deadline has passed, and this run must not fail a rollout that another run has taken over.
  */
 export const checkLockAfterSuspension = async ({ store, clock }: LockContext, awakeAt: Ms): Promise<string | null> => {

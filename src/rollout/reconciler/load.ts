@@ -157,7 +157,7 @@ const sendLoadRequest = async (
 
 /**
  * Collects the results of one round of `load` requests. If a version had failures, the results from its pods that have
- * since been evicted or scaled away are dropped, because no Service would have sent user requests to those pods.
+ * since been evicted or deleted are dropped. No Service would have sent user requests to those pods.
  */
 const summariseLoadRound = async (
   state: GeneratorState,
@@ -206,8 +206,8 @@ const withholdRoundIfCanaryOnlyLoss = (
 };
 
 /**
- * Returns the send times within one round of `load` requests. Each entry's requests are spread evenly over the round,
- * and the entries are staggered.
+ * Returns the send times within one round of `load` requests. The requests of each entry in `load` are spread evenly
+ * over the round, and the entries are staggered.
  */
 const listRequestSlots = ({ requests }: PlannedLoad): readonly { readonly request: number; readonly offset: Ms }[] =>
   requests
@@ -220,7 +220,7 @@ const listRequestSlots = ({ requests }: PlannedLoad): readonly { readonly reques
     .sort((a, b) => a.offset - b.offset);
 
 /**
- * Returns the ready pods of both versions, or a message if there is nothing to compare. With `load-url`, no pods are
+ * Returns the ready pods of both versions, or a message if either version has none. With `load-url`, no pods are
  * needed.
  */
 const listReadyLoadPods = async (

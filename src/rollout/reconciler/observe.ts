@@ -51,7 +51,10 @@ const isRouteRef = (plan: Pick<Plan, 'target'>, ref: ReadRef): boolean =>
     (route) => !isListRef(ref) && route.kind === ref.kind && route.name === ref.name,
   );
 
-/** Interprets the cached objects with the router and workload adapters. It does no I/O. */
+/**
+ * Builds the result of a poll from the cached Kubernetes objects: the traffic split and the status of both versions. It
+ * does no I/O.
+ */
 export const buildObservation = (
   adapters: Adapters,
   rollout: Rollout,
@@ -95,8 +98,8 @@ const buildCanaryStatus = (canary: VersionStatus, failure: string | null, poll: 
 });
 
 /**
- * Clears the per-pod fingerprints that reveal container restarts, unless this poll read the pods. They could otherwise
- * come from pods that an earlier poll left in the cache.
+ * Clears the per-pod values from which container restarts are detected, unless this poll read the pods. The values
+ * could otherwise come from pods that an earlier poll left in the cache.
  */
 const withoutStalePodData = (version: VersionStatus, { depth }: ObserveEffect): VersionStatus =>
   depth === 'pods' ? version : { ...version, lives: null };

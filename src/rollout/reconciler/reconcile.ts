@@ -13,9 +13,10 @@ import { watchCanaryReadyPods } from './watch-canary.ts';
 import { superviseWatchdog } from './watchdog.ts';
 
 /**
- * Runs the state machine until the rollout is in a terminal phase, and yields the rollout after every event. It starts
- * new effects, aborts the reads and timers that were closed, and feeds the results back as events. A write that was
- * sent cannot be aborted. `initialEvents` has the commands that were pending at a takeover.
+ * Runs the state machine until the rollout is in a terminal phase, and yields the rollout after every event. The loop
+ * starts new effects, aborts the reads and timers that are not needed any more, and feeds the results back as events. A
+ * write that was sent cannot be aborted. `initialEvents` has the commands that were pending when this job took over the
+ * rollout.
  */
 export async function* runReconcileLoop(
   context: ReconcileContext,
@@ -62,7 +63,7 @@ export async function* runReconcileLoop(
       const event: RolloutEvent = lossReason === null ? next : { kind: 'lock-lost', now: lastEventAt, how: lossReason };
       const before = rollout;
       rollout = applyRolloutEvent(before, event);
-      // A response to an effect that is no longer open changes nothing.
+      // The late result of a read or timer that was aborted changes nothing, and is not logged.
       if (rollout !== before) logEvent(before, event, rollout);
       loopState.open = rollout.open;
       abortClosedEffects(running, rollout.open);
@@ -100,7 +101,10 @@ const abortClosedEffects = (running: RunningEffects, open: readonly Effect[]): v
   }
 };
 
-/** Passes on the commands from the state ConfigMap. If they cannot be read, the rollout continues without them. */
+/**
+ * Watches the state ConfigMap for commands such as `pause`, and passes them to `onCommand`. If they cannot be read, the
+ * rollout continues without them.
+ */
 const watchCommands = async (
   { store }: ReconcileContext,
   signal: AbortSignal,

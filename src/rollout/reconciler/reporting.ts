@@ -56,7 +56,7 @@ export const createReporterGroup = (
     },
     conclude: async (outcome, journal, pods) => {
       // The final report replaces this rollout's queued progress reports, so those are dropped. Queued reports of other
-      // rollouts, which a sweep ended, are kept because those rollouts get no other report.
+      // rollouts, which `sweep` ended, are kept because those rollouts get no other report.
       if (outcome.kind === 'finished')
         for (const queue of queuedReports.values()) queue.delete(outcome.rollout.plan.target.rolloutId);
       await Promise.all(

@@ -26,8 +26,8 @@ type RouterObjectsTarget = Pick<Target, 'made'>;
 export const listRouterCreatedRefs = ({ made = [] }: RouterObjectsTarget): readonly ObjectRef[] => made;
 
 /**
- * Returns the objects that the router created for this rollout and that exist. An object that merely has one of their
- * names is left out, so that it gets no fencing tokens.
+ * Returns the existing objects that the router created for this rollout. An object that merely has one of their names
+ * is left out, so that this run does not mark it as its own.
  */
 export const listOwnedRouterObjects = (
   cache: ObjectCache,
@@ -40,7 +40,7 @@ export const listOwnedRouterObjects = (
   });
 
 /**
- * Returns an existing object that has the name of one that the router must create, but lacks this run's fencing token.
+ * Returns an existing object that has the name of one that the router must create, but is not marked as this run's.
  * Returns null if there is none.
  */
 export const findForeignRouterObject = (
@@ -85,8 +85,8 @@ const buildNameTakenFinding = (ref: ObjectRef, { metadata }: KubeObject): Findin
 };
 
 /**
- * Removes the fencing token that allows a rollback from a create request. Past the point of no return, rollback is
- * never re-enabled, so new objects carry only the lock holder's token.
+ * Removes the annotation or label that allows a rollback from a create request. Objects that are created during a
+ * promotion must not have it, because rollback is never re-enabled.
  */
 export const withoutRollbackToken = (request: WriteRequest, { wayBack }: FencingGuard): WriteRequest => {
   if (request.verb !== 'create' || !isRecord(request.body)) return request;
@@ -110,12 +110,9 @@ export const selectDryRunnableRequests = (
 };
 
 /**
- * True if the rollout may claim a route by putting its fencing tokens on it. Every later write to the route tests those
- * tokens.
- *
- * The routes come from the saved state, which anyone who can write a ConfigMap in the namespace can forge. A route in
- * another namespace is therefore claimed only if it routes to the Deployment's Service, or was claimed for this
- * Deployment before.
+ * True if the rollout may annotate a route as its own, which every later write to the route requires. The routes come
+ * from the saved state, which anyone who can write a ConfigMap in the namespace can forge. A route in another namespace
+ * is therefore accepted only if it routes to the Deployment's Service, or was annotated for this Deployment before.
  */
 export const mayClaimRoute = (
   cache: ObjectCache,

@@ -254,8 +254,8 @@ const executeWriteEffect = async (
 };
 
 /**
- * Runs any tasks of a whole-application release that must come before a write, and sends the write itself once they are
- * done.
+ * Sends a write to the cluster. In a release with the `helm` or `apply` input, the tasks that must come before the
+ * write are run first.
  */
 const writeToCluster = async (
   context: ReconcileContext,

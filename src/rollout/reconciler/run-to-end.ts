@@ -66,8 +66,8 @@ export const runRolloutToEnd = async (
 };
 
 /**
- * Changes in the rollout's waits are reported at most this often. Flapping data must not edit a comment every few
- * seconds, and GitHub accepts only 1000 statuses for a commit.
+ * A change in what the rollout waits for is reported at most this often. Flapping data must not edit a pull request
+ * comment every few seconds, and GitHub accepts only 1000 statuses for a commit.
  */
 const WAIT_REPORT_INTERVAL_MS = 60_000;
 

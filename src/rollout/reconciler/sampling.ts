@@ -68,8 +68,8 @@ interface SamplingContext {
 }
 
 /**
- * Adds PromQL selectors to a `query` metric, whose samples show when the version's pods were scraped. A query with its
- * own fixed range gets none, because scrape times do not show when that range is full of data.
+ * Adds PromQL selectors to a `query` metric. The timestamps of their samples show when the version's pods were scraped.
+ * A query with its own fixed range gets no selectors, because scrape times do not show when that range is full of data.
  */
 const withScrapeTargetSelectors = (
   query: BoundQuery,

@@ -32,13 +32,12 @@ export interface TakeoverOptions {
   /** The point at which this job pauses the rollout. If null, the rollout's saved `until` applies. */
   readonly until?: Until | null;
   /**
-   * If the rollout is opened only to sample its metrics (`checks`) and is not paused yet, the cause to record for its
-   * pause.
+   * The cause to record if the rollout is opened only to sample its metrics (`checks`), and must be paused for that.
    */
   readonly pausedBy?: string;
   /**
-   * If a halted rollout is opened only to be checked (`checks`), the failover that moves its traffic to the version
-   * that still has pods.
+   * The stage that moves all traffic to the only version with ready pods. It is set if a halted rollout is reopened
+   * only for that.
    */
   readonly failover?: { readonly stage: Failover; readonly arms: VersionStatuses };
 }
@@ -76,8 +75,9 @@ export interface TakeoverRefusal {
 type TakeoverInput = Pick<JobDependencies, 'holder' | 'clock' | 'routers'> & { readonly store: StateStore };
 
 /**
- * Takes over a rollout that another run left open. It acquires the lock, loads the state, and writes the new holder's
- * fencing token on all objects before any other write. The state is untrusted until the state store has validated it.
+ * Takes over a rollout that another run left open. It acquires the lock, loads the state, and marks all of the
+ * rollout's objects as this run's before any other write. The state is untrusted until the state store has validated
+ * it.
  */
 export const takeOverRollout = async <Input extends TakeoverInput>(
   input: Input,
@@ -133,9 +133,9 @@ const withDefaultStableRequirement = (saved: Rollout, routers: TakeoverInput['ro
 };
 
 /**
- * True if the takeover would roll back although stable is gone, which would take users off the last working pods. This
- * needs a check of its own, because the rollback patch is sent without a prior read, and stable may have disappeared
- * while the rollout was paused.
+ * True if taking over would roll back although stable is gone, which would take users off the last working pods. Stable
+ * may have disappeared while the rollout was paused. This needs a separate check, because the rollback patch is sent
+ * without a prior read.
  */
 const wouldRollBackToMissingStable = async (
   context: ReconcileContext,
@@ -203,17 +203,17 @@ const withUntilGate = (rollout: Rollout, until: Until): Rollout => ({
 });
 
 /**
- * Writes this run's fencing tokens on the rollout's objects. It retries, because traffic may still be on the canary and
- * one lost request must not end the takeover.
+ * Marks the rollout's objects as this run's, with an annotation or label. The write is retried, because traffic may
+ * still be on the canary and one lost request must not end the takeover.
  */
 const claimRolloutObjects = async (context: ReconcileContext, rollout: Rollout): Promise<Result<null, string>> => {
   const intent = rollout.committedAt === null ? 'claim' : 'hold';
-  // Each attempt returns two nested results. The outer one decides whether to retry, and the inner one says whether the
-  // objects were claimed.
+  // Each attempt returns two nested results. The outer one decides whether to retry, and the inner one says whether
+  // this run now owns the objects.
   const result = await retryUntilOk<Result<null, string>>(context.clock, CLAIM_RETRIES, async (isRetry) => {
     const signal = AbortSignal.timeout(CLAIM_TIMEOUT_MS);
-    // The Lease is renewed before a retry, because three attempts can outlast it. A claim sent after it expired could
-    // overwrite the fencing token of a run that has taken over.
+    // The Lease is renewed before a retry, because three attempts can outlast it. A patch sent after the Lease expired
+    // could take the objects from a run that has taken over since.
     const renewal = isRetry ? await context.store.renew(signal) : null;
     if (renewal?.kind === 'lost') return ok(problem(renewal.how));
     const options = { signal, remember: () => undefined, isWanted: () => isLockStillValid(context) };
@@ -229,7 +229,7 @@ const describeUnusableRollout = ({ phase, plan }: Rollout): string =>
     ? `An earlier rollout ended (${phase}) and left its state behind. Delete ConfigMap canary-rollout-${plan.target.deployment}`
     : 'An earlier rollout uses a router that this version of the action does not support';
 
-// The code below reads the status of both versions of an orphaned rollout. It needs no lock, and writes nothing.
+// The status of stable and the canary, as read without the lock for a rollout that no run controls.
 
 type VersionStatuses = Pick<Observation, 'stable' | 'canary'>;
 

@@ -12,7 +12,7 @@ export interface LoadAttempt {
 /** The number of recent load rounds whose attempts are compared. */
 export const MAX_COMPARED_ROUNDS = 20;
 /**
- * The significance level for blaming lost requests on the canary. A network problem would hit both versions, so it is
+ * The significance level for blaming lost requests on the canary. A network problem would hit both versions. It is
  * ruled out once the probability that it spared stable by chance is below this level.
  */
 const SIGNIFICANCE_LEVEL = 0.001;

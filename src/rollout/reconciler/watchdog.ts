@@ -37,9 +37,9 @@ export const buildWatchdogStartRequests = (
 ): readonly WriteRequest[] => {
   const lastResort = buildLastResortRequest(cache, plan.target, guard);
   const returns = [...router.planDeferredRollback(cache, plan.target, guard)];
-  // The watchdog's patches are fixed when it starts, so they cannot target a `match` cohort's route rule, which is
-  // added and removed later. The watchdog instead returns the cohort to stable by pointing the canary Service, which
-  // always exists, at stable's pods.
+  // The watchdog's patches are fixed when it starts, so they cannot target the route rule for `match`, which is added
+  // and removed later. To return those requests to stable, the watchdog points the canary Service, which always exists,
+  // at stable's pods.
   if (hasMatchCohort(plan.target) && lastResort !== null) returns.push(lastResort);
   return watchdog?.start(cache, { plan, guard, returns, lastResort }) ?? [];
 };
@@ -103,7 +103,10 @@ export const readWatchdogStartupProgress = async (
   return watchdog.readStartupProgress(plan, health, await readWatchdogPods(context, plan, read.cache, signal));
 };
 
-/** True from the first weight until a rollback starts or the point of no return is passed. */
+/**
+ * True if the plan has a watchdog, from the first step until a rollback starts or the promotion rules out an automatic
+ * rollback.
+ */
 const needsRunningWatchdog = ({ plan, phase, committedAt }: Rollout): boolean =>
   plan.watchdog !== null && committedAt === null && (phase === 'progressing' || phase === 'promoting');
 

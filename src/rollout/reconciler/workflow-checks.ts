@@ -7,8 +7,8 @@ import type { WorkflowRunRequest } from '../../ports/workflows.ts';
 import type { ReconcileContext } from './context.ts';
 
 /**
- * Returns the HTTP header that routes a request to the preview, in the form that curl accepts. Returns '' if there is
- * no preview.
+ * Returns the HTTP header that routes a request to the new version with the `preview` input, in the form that curl
+ * accepts. Returns '' without that input.
  */
 const formatPreviewHeader = ({ target: { preview } }: Plan): string => {
   if (preview === undefined || preview.match === true) return '';

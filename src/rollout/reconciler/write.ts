@@ -47,9 +47,9 @@ import { buildWatchdogStartRequests, listWatchdogRefs } from './watchdog.ts';
 const MAX_WRITE_ATTEMPTS = 5;
 
 /**
- * Lists the objects that carry fencing tokens. The canary Service comes first, because the last-resort rollback patches
- * it, and that rollback must be disabled before any other. Objects that the router creates are included only if they
- * belong to this rollout.
+ * Lists the objects that a run marks as its own, with an annotation or label. The canary Service comes first, because
+ * the last-resort rollback patches it, and that rollback must be disabled before any other. Objects that the router
+ * creates are included only if they belong to this rollout.
  */
 const listFencedObjects = (
   { router, workload, guard }: ReconcileContext,
@@ -77,7 +77,8 @@ const listFencedObjects = (
 };
 
 /**
- * True for an object that the router creates. Such an object is deleted at the end, instead of only losing its tokens.
+ * True for an object that the router creates. The rollout deletes these objects at its end, instead of only removing
+ * its annotations.
  */
 const isRouterCreatedRef = (target: Target, ref: ObjectRef): boolean =>
   listRouterCreatedRefs(target).some((routerRef) => toCacheKey(routerRef) === toCacheKey(ref));
@@ -326,7 +327,7 @@ const findRollbackBlocker = (
 
 type SendResult =
   | { readonly kind: 'sent' }
-  /** The write was not wanted any more, so its remaining requests were not sent. */
+  /** A cancellation, a lost lock or a change of stage stopped the write, so its remaining requests were not sent. */
   | { readonly kind: 'cancelled' }
   /** A request failed. `subject` names the request or its object, for the error message. */
   | { readonly kind: 'failed'; readonly problem: CallProblem; readonly subject: string };

@@ -50,8 +50,8 @@ export const createCommandChannel = (cluster: Cluster, ref: ObjectRef, clock: Cl
 };
 
 /**
- * Watches the state ConfigMap and yields each command once. If a command is also read elsewhere, its id identifies the
- * duplicate.
+ * Watches the state ConfigMap and yields each command once. If a job that takes over has also read the command, the
+ * command's id identifies the duplicate.
  */
 async function* streamPendingCommands(
   channel: ConfigMapAccess,

@@ -15,8 +15,8 @@ import type { Ms } from '../../util/units.ts';
 export const LEASE_SECONDS = 30;
 const POLL_INTERVAL_MS: Ms = 1_000;
 /**
- * The most that one poll adds to the time for which a Lease has been seen unrenewed. A clock jump or a hanging read
- * therefore cannot make a live holder's Lease look expired.
+ * The most that one poll adds to the time for which a Lease has been seen without a renewal. This limit keeps a clock
+ * jump or a hanging read from making a live holder's Lease look expired.
  */
 const MAX_COUNTED_POLL_MS: Ms = 3 * POLL_INTERVAL_MS;
 const MAX_CONFLICTS = 5;
@@ -46,8 +46,8 @@ export type LeaseRenewal =
   | { readonly kind: 'gone' };
 
 /**
- * The lock for one Deployment's rollouts. It is always won by a single request: either a create, or a patch that tests
- * the version that was read.
+ * The lock for one Deployment's rollouts. A single request always decides which run gets it: either the creation of the
+ * Lease, or a patch that tests its `resourceVersion`.
  */
 export interface Lock {
   /** Reads the Lease. The value is null if it does not exist. */

@@ -68,8 +68,8 @@ const toOpenRollout = (configMap: KubeObject, listedNamespace: string | null): O
   const { name, namespace = listedNamespace ?? '' } = configMap.metadata;
   if (!name.startsWith(STATE_NAME_PREFIX) || !OBJECT_NAME_PATTERN.test(namespace)) return null;
   const savedName = readDeploymentNameFromState(configMap);
-  // The Deployment name in the saved state is used only if it matches the ConfigMap's name, so that one Deployment's
-  // state cannot direct a sweep to another Deployment.
+  // The Deployment name in the saved state is used only if it matches the ConfigMap's name. Otherwise one Deployment's
+  // state could direct `sweep` to another Deployment.
   const deployment =
     savedName !== null && buildStateObjectName(savedName) === name ? savedName : name.slice(STATE_NAME_PREFIX.length);
   return OBJECT_NAME_PATTERN.test(deployment) ? { namespace, deployment } : null;

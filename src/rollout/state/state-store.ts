@@ -50,9 +50,9 @@ export interface StateStoreOptions {
 }
 
 /**
- * Creates the store for one Deployment's rollout state and lock. Every write of the state tests the lock's token, which
- * a takeover replaces in the ConfigMap before it reads the state. A run that has lost the lock therefore cannot save,
- * even if it has not noticed the loss.
+ * Creates the store for one Deployment's rollout state and lock. Every write of the state tests a random token in the
+ * ConfigMap's annotations, which a run that takes over replaces first. A run that has lost the lock therefore cannot
+ * save, even if it has not noticed the loss.
  */
 export const createStateStore = (options: StateStoreOptions): StateStore => {
   const { cluster, namespace, deployment, clock, routeKinds } = options;
@@ -342,7 +342,7 @@ type ConfigMapData = Readonly<Record<string, string>>;
  * Builds the state ConfigMap's `hold` key: the number of seconds for which the watchdog leaves a paused rollout alone.
  * It is a plain duration in a key of its own, because the watchdog cannot parse JSON and has its own clock.
  *
- * For a halted rollout the value is `halted`, which has no time limit, because a person must act and there may be no
+ * For a halted rollout the value is `halted`, which has no time limit. A person must act then, and there may be no
  * stable to return to.
  */
 const buildWatchdogHoldData = ({ phase, paused, plan, finishedAt }: Rollout): ConfigMapData => {

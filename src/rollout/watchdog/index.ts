@@ -68,7 +68,10 @@ const buildWatchdogCreateRequests = (
   return [{ verb: 'create', ref: getWatchdogJobRef(target), contentType: 'application/json', body }];
 };
 
-/** Builds the requests that create the watchdog Job, or that replace a dead one or one from an earlier rollout. */
+/**
+ * Builds the requests that create the watchdog Job. A Job that is dead, or belongs to an earlier rollout, is deleted
+ * first.
+ */
 const buildWatchdogReplaceRequests = (
   configuredSpec: WatchdogSpec | null,
   cache: ObjectCache,

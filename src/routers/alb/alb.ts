@@ -54,8 +54,8 @@ import {
 } from './service-annotations.ts';
 
 /**
- * Represents a path that routes directly to stable, without an action annotation. Such a path cannot hold a weight, so
- * the pre-flight check rejects it.
+ * Builds the route rule for an Ingress path that routes directly to stable, without an ALB action annotation. That path
+ * cannot hold a weight, so pre-flight rejects it.
  */
 const toDirectBackendRule = ({ text, signature, service }: AlbIngressBackend, index: number): RouteRule => ({
   index,
@@ -130,7 +130,10 @@ const restoreActionAnnotation: NonNullable<RouteAdapter['restoreForm']> = (rule,
   );
 };
 
-/** Writes the operations for each ALB action back into the text of that action's own annotation. */
+/**
+ * Turns patch operations on the parsed JSON of ALB actions into operations that replace the text of each action's
+ * annotation.
+ */
 const encodeActionOperations = (
   { object, rules: actionRules }: WeightedRoute,
   operations: readonly PatchOperation[],
@@ -215,8 +218,8 @@ const createAlbWeightedRouter = (service: KubeObject | null): TrafficRouter =>
     name: 'alb',
     title: 'AWS Load Balancer Controller: Ingress with an action annotation',
     adapters: [createAlbRouteAdapter(service)],
-    // A weight can only be confirmed as written (V0). An Ingress has no status for its rules, and the ALB controller's
-    // Events do not say which generation they refer to.
+    // A weight can only be confirmed as written to the Ingress. An Ingress has no status for its rules, and the ALB
+    // controller's Events do not say which generation they refer to.
     rung: 'V0',
     // The controller calls AWS, which then programs every node of the load balancer. Users report delays of up to
     // several minutes.

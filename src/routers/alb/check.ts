@@ -35,8 +35,8 @@ const quoteYamlString = (text: string): string => `'${text.replaceAll("'", "''")
 const ANNOTATIONS_KEYED_BY_BACKEND = ['conditions', 'transforms'] as const;
 
 /**
- * Formats advice with the YAML that gives a path a forward action, which can hold weights. The load balancer keeps its
- * target group.
+ * Formats advice with the YAML that gives an Ingress path an ALB forward action, which can hold weights. The load
+ * balancer keeps its target group.
  */
 const formatForwardActionAdvice = (
   route: WeightedRoute,
@@ -283,11 +283,13 @@ const readStickinessSeconds = (attributes: ReadonlyMap<string, string>): number 
 };
 
 /**
- * AWS rejects a rule with several sticky target groups unless group stickiness is on, and the controller then stops
- * updating the whole IngressGroup (docs/guide/ingress/annotations.md, `target-group-attributes`). The rollout cannot
- * choose the duration: a long one keeps users on the canary at weight 0, and a short one moves stable's users between
- * pods, because all groups share the `AWSALB` cookie. Application cookies stop working entirely.
- * https://docs.aws.amazon.com/elasticloadbalancing/latest/application/sticky-sessions.html
+ * Checks an ALB action whose target group has sticky sessions. AWS rejects a rule with several sticky target groups
+ * unless group stickiness is on. The controller then stops updating the whole IngressGroup
+ * (docs/guide/ingress/annotations.md, `target-group-attributes`).
+ *
+ * The rollout cannot choose the duration of group stickiness. A long one keeps users on the canary at weight 0. A short
+ * one moves stable's users between pods, because all groups share the `AWSALB` cookie. Application cookies stop working
+ * entirely. https://docs.aws.amazon.com/elasticloadbalancing/latest/application/sticky-sessions.html
  */
 const checkStickyTargets = (
   route: WeightedRoute,
@@ -322,8 +324,8 @@ const checkStickyTargets = (
 };
 
 /**
- * Checks the authentication and stickiness of each ALB action that forwards only to stable. If stable is only a direct
- * backend, stickiness is checked for the action that pre-flight tells the user to add.
+ * Checks the authentication and stickiness of each ALB action that forwards only to stable. If the Ingress routes to
+ * stable without an action, stickiness is checked for the action that pre-flight tells the user to add.
  */
 export const checkSingleTargetGroupActions = (
   route: Pick<WeightedRoute, 'ref' | 'object'>,

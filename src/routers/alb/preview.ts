@@ -79,8 +79,9 @@ const isPreviewActionName = (name: string, service: string): boolean =>
 const getCohortHeaderName = ({ kind, name }: Cohort): string => (kind === 'header' ? name : 'Cookie');
 
 /**
- * Builds the ALB header conditions that match a cohort, with `*` as a wildcard. A cookie takes four patterns, depending
- * on its position in the header. A condition allows only three values, so a cookie needs two conditions.
+ * Builds the ALB conditions that match the header or cookie of a preview, with `*` as a wildcard. A cookie takes four
+ * patterns, depending on its position in the header. A condition allows only three values, so a cookie needs two
+ * conditions.
  */
 const buildCohortHeaderConditions = (cohort: Cohort): readonly UnknownRecord[] => {
   const buildCondition = (...values: readonly string[]): UnknownRecord => ({
@@ -106,7 +107,7 @@ const hasHeaderCondition = (conditions: readonly UnknownRecord[], header: string
 const buildForwardActionJson = (serviceName: string, servicePort: unknown): string =>
   JSON.stringify({ type: 'forward', forwardConfig: { targetGroups: [{ serviceName, servicePort, weight: 1 }] } });
 
-/** Returns the port on which the action forwards to stable, or null if the action sends stable no traffic. */
+/** Returns the port on which an ALB action forwards to stable, or null if the action sends stable no traffic. */
 const findStablePortInAction = (object: KubeObject, name: string, service: string): unknown => {
   const rule = parseAlbActionRule(object, name, 0, toPreviewServiceNames(object, service, ''));
   if (!rule.ok || rule.value === null) return null;

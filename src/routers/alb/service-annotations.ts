@@ -20,9 +20,9 @@ import {
 } from './actions.ts';
 
 /**
- * The ALB annotations of an Ingress or Service. Some must be copied to the Ingress while it has the canary target
- * group, in the same patch as the canary backend. Without the copies, settings would be lost: the controller reads some
- * from stable's Service only while an action has one target group, and looks up others by that Service's name.
+ * The ALB annotations of an Ingress or Service. Some must be copied to the Ingress, in the same patch that adds the
+ * canary's target group. Without the copies, settings would be lost. The controller reads some from stable's Service
+ * only while an action has one target group, and looks up others by that Service's name.
  * https://github.com/kubernetes-sigs/aws-load-balancer-controller at 225f445 (3.5), pkg/ingress
  */
 export type AlbAnnotations = Readonly<Record<string, string>>;

@@ -77,13 +77,13 @@ const listRolloutTokenKeys = (target: Target): readonly string[] => {
 };
 
 /**
- * Returns true if the route carries this rollout's fencing token, which means that its canary backends belong to this
- * rollout.
+ * Returns true if the route has this Deployment's rollout annotations, which means that its canary backends belong to
+ * this rollout.
  */
 export const isClaimedByRollout = (route: Pick<RouteObject, 'object'>, target: Target): boolean =>
   listFencingTokenKeys(route).some((key) => listRolloutTokenKeys(target).includes(key));
 
-/** Returns true if the route carries the fencing token of another Deployment's rollout. */
+/** Returns true if the route has the annotations of another Deployment's rollout. */
 export const isClaimedByOtherRollout = (route: Pick<RouteObject, 'object'>, target: Target): boolean =>
   listFencingTokenKeys(route).some((key) => !listRolloutTokenKeys(target).includes(key));
 

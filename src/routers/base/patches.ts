@@ -1,4 +1,5 @@
-// Builds JSON Patch tests for fencing tokens, and merges operations into a single patch for each object.
+// Builds the JSON Patch tests that check which run owns an object, and merges operations into a single patch for each
+// object.
 import { buildFencingTokenPath, type FencingToken } from '../../kube/objects/fencing-tokens.ts';
 import {
   applyJsonPatch,
@@ -9,8 +10,8 @@ import {
 import { type KubeObject, type ObjectRef, toCacheKey, type WriteRequest } from '../../kube/objects/objects.ts';
 
 /**
- * Appends operations to the object's pending JSON Patch, or starts a new patch with `guards`. A single write ensures
- * that no proxy sees half of a change.
+ * Appends operations to the object's pending JSON Patch, or starts a new patch with the tests in `guards`. A single
+ * write ensures that no proxy sees half of a change.
  */
 export const mergeOperationsIntoPatch = (
   requests: readonly WriteRequest[],

@@ -1,5 +1,5 @@
-// The stages that a rollout gains when it releases a whole application and not only a Deployment. The application's
-// `promote` and `revert` tasks have no stages of their own, and run inside those that update and revert stable.
+// The extra stages of a release with the `helm` or `apply` input, which changes more objects than one Deployment. Its
+// `promote` and `revert` tasks have no stages of their own. They run in the stages that update and revert stable.
 
 import type { ApplicationStep } from '../../../model/application.ts';
 import type { Plan } from '../../../model/plan.ts';
@@ -20,8 +20,8 @@ import {
 export const isApplicationRelease = ({ plan }: Rollout): boolean => plan.target.application !== undefined;
 
 /**
- * Returns the time limit of a stage that may run the tasks of a whole-application release. In such a release, the stage
- * gets at least the rollout's `timeout`, because each task already has its own limit.
+ * Returns the time limit of a stage. In a release with the `helm` or `apply` input, that is at least the rollout's
+ * `timeout`, because each of the stage's tasks has its own limit.
  */
 export const getApplicationStageTimeoutMs = ({ target, timings }: Plan, defaultMs: Ms = 60_000): Ms =>
   target.application === undefined ? defaultMs : Math.max(defaultMs, timings.timeoutMs);
@@ -34,8 +34,8 @@ export const findApplicationStep = (intent: WriteIntent): ApplicationStep | null
 };
 
 /**
- * Returns how long the tasks of a whole-application release have gone without reporting back. A task that is waiting
- * reports every second. A Helm upgrade is one long call, and never counts as stalled.
+ * Returns how long a release with the `helm` or `apply` input has gone without reporting progress. A task that is
+ * waiting reports every second. A Helm upgrade is one long call, and never counts as stalled.
  */
 export const getApplicationStallMs = (rollout: Rollout, intent: WriteIntent | null, now: Ms): Ms => {
   const isDue =
@@ -62,8 +62,8 @@ const defineApplicationStage = (
 export const prepareApplicationStage = defineApplicationStage('prepare-application', 'prepare', {});
 
 /**
- * Applies the rest of the application. This runs after the route and the autoscaler are restored, because the release
- * may change both.
+ * The stage that applies the release's remaining objects. It runs after the route and the autoscaler are restored,
+ * because the release may change both.
  */
 export const finishApplicationStage = defineApplicationStage('finish-application', 'finish', {
   applies: (rollout) => isApplicationRelease(rollout) && rollout.phase === 'promoting' && !rollout.undoes,

@@ -5,14 +5,14 @@ import { toWeightOnlyTraffic } from '../../../model/traffic.ts';
 import { defineStage, describeWeightVerificationWait, type StageDefinition } from './stage-definition.ts';
 
 /**
- * The scrapes to wait for after the cohort's route rule was removed. Two are needed, because the first may still
- * include requests that were in flight at the removal.
+ * The scrapes to wait for after the route rule for the `match` input was removed. Two are needed, because the first may
+ * still include requests that were in flight at the removal.
  */
 const MIN_SCRAPES_AFTER_COHORT = 2;
 
 /**
- * Describes the wait for a metric to report the cohort's last requests, or returns null. Without this wait, cohort
- * requests that are reported late would be analysed as traffic of the first weight.
+ * Describes the wait for a metric to report the last requests that `match` selected, or returns null. Without this
+ * wait, requests that are reported late would be analysed as traffic of the first weight.
  */
 const describeCohortDataWait = ({ plan, metrics }: Rollout): string | null => {
   const laggingMetric = metrics.find(
@@ -27,8 +27,8 @@ const describeCohortDataWait = ({ plan, metrics }: Rollout): string | null => {
 };
 
 /**
- * The stage between the cohort's step and the first weight. It removes the cohort's route rule, so that the canary has
- * no traffic.
+ * The stage between the `match` step and the first weight. It removes the route rule for `match`, so that the canary
+ * has no traffic.
  */
 export const endCohortStage: StageDefinition = defineStage('end-cohort', 'weight-not-confirmed', {
   applies: (rollout) => isCountingCohortTraffic(rollout) && rollout.step === rollout.steps.length,
@@ -44,7 +44,7 @@ export const endCohortStage: StageDefinition = defineStage('end-cohort', 'weight
 });
 
 /**
- * Warns if the canary got no request from the `match` cohort. Otherwise a header that is misspelt, or dropped by an
+ * Warns if the canary got no request that `match` selects. Otherwise a header that is misspelt, or dropped by an
  * upstream proxy, would look like a successful test.
  */
 export const withUnusedCohortWarning = (rollout: Rollout): Rollout => {

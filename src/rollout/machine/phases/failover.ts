@@ -1,5 +1,5 @@
-// Failover past the point of no return: if one version has traffic but no pods, and the other has pods, all traffic
-// moves to the other.
+// Failover during a promotion: if one version has traffic but no ready pods, all traffic moves to the other version,
+// provided that it has ready pods.
 
 import type { Rollout, VersionStatus } from '../../../model/rollout.ts';
 import { countServingPods, findReadyStableRequirement } from '../../../model/serving.ts';
@@ -36,8 +36,8 @@ export const findFailoverDuringStableWait = (rollout: Rollout): Failover | null 
   const { observation, stage, plan } = rollout;
   if (observation === null || !hasStageFlag(stage, 'mayFailOver')) return null;
   const failover = findNeededFailover(rollout, observation);
-  // If an in-place update (`promote-at: last-step`) leaves stable without pods, that is handled as a failure and not as
-  // a failover: the canary is scaled up, and the rollout halts.
+  // With `promote-at: last-step`, stable may lose all its pods during its rolling update. That is handled as a failed
+  // promotion: the canary is scaled up, and the rollout halts.
   if (failover === 'without-stable' && hasStageFlag(stage, 'awaitsUpdatedStable') && isStableUpdatedInPlace(plan))
     return null;
   return failover;
@@ -67,8 +67,7 @@ const defineFailoverStage = (name: Failover, weight: number): StageDefinition =>
   });
 
 /**
- * The stages that move all traffic to the only version that still has pods. They are not part of the normal sequence,
- * and are entered only by name.
+ * The stages that move all traffic to the only version that still has pods. The normal sequence of stages skips them.
  */
 export const failoverStages: readonly StageDefinition[] = [
   defineFailoverStage('without-canary', 0),

@@ -77,8 +77,8 @@ export const isUpdatedStableAtFault = (rollout: Rollout, reason: Reason | null):
   countReadyStablePods(rollout) === 0 || reason?.code === 'image-moved' || (reason !== null && reason.metric !== null);
 
 /**
- * True if the canary must scale up after a failed in-place update, because it has or should get more traffic than its
- * pods can serve.
+ * True if the canary must scale up after stable's update failed with `promote-at: last-step`. The canary then has, or
+ * should get, more traffic than its pods can serve.
  */
 export const needsMoreCanaryPods = (rollout: Rollout): boolean => {
   if (!isStableUpdatedInPlace(rollout.plan)) return false;

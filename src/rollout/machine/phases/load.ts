@@ -25,9 +25,9 @@ const isStepWithoutUsers = (step: PlannedStep | undefined): boolean =>
   step?.weight === 0 && step.match !== true && step.mirror === undefined;
 
 /**
- * True if the plan needs a separate stage that sends the `load` requests before the canary gets users. No such stage is
- * needed if the first step has weight 0, because that step does the same. None is possible with `route: replicas`,
- * where the canary has no pods before the first step.
+ * True if the plan needs a separate stage that sends the `load` requests before the canary gets users. A first step
+ * without any traffic does the same, and replaces that stage. With `route: replicas`, the stage is impossible, because
+ * the canary has no pods before the first step.
  */
 export const hasLoadStage = ({ load, abilities, steps }: Plan): boolean =>
   load !== undefined && abilities.unit === 'requests' && !isStepWithoutUsers(steps[0]);
@@ -50,8 +50,8 @@ export const shouldSendLoad = ({ plan, phase, stage, step, checks }: Rollout): b
 
 /**
  * Returns the canary's share of the requests that `load` generates. If there are metrics, this share follows the
- * canary's weight. Generated requests that cannot be subtracted from the metrics then make up the same fraction of each
- * version's traffic. They skew neither the comparison of the versions nor the canary's observed traffic share.
+ * canary's weight, within 5% and 95%. Generated requests then make up the same fraction of each version's traffic, so
+ * they skew neither the comparison nor the canary's observed traffic share.
  */
 export const computeCanaryLoadShare = ({ plan, phase, step, traffic: { wanted } }: Rollout): number => {
   if (plan.metrics.length === 0 || phase === 'preparing' || isStepWithoutUsers(plan.steps[step])) return 0.5;
@@ -71,8 +71,8 @@ export const recordLoadRounds = (rollout: Rollout, rounds: readonly LoadRound[])
 };
 
 /**
- * Describes why the first analysis under `load` is incomplete, or returns null once it is complete. `promote` does not
- * skip this analysis.
+ * Describes why the first analysis of the requests that `load` generates is incomplete, or returns null once it is
+ * complete. `promote` does not skip this analysis.
  */
 export const describeFirstLoadAnalysisWait = ({ plan, load = INITIAL_LOAD_STATE }: Rollout): string | null => {
   if (plan.load === undefined || (plan.judgement.mode === 'dry-run' && load.trouble !== null)) return null;

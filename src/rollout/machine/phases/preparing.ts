@@ -25,8 +25,8 @@ const getInitialCanaryReplicas = (rollout: Rollout): number =>
   isTrafficSplitByRouter(rollout) ? (rollout.plan.steps[0]?.canaryReplicas ?? 1) : 0;
 
 /**
- * Describes the wait for stable to regain its replicas, or returns null. Its autoscaler may have scaled it down between
- * pre-flight and pinning, and the pinned minimum scales it back up.
+ * Describes the wait for stable to regain its replicas, or returns null. Its autoscaler may have scaled it down after
+ * pre-flight, before the rollout raised the autoscaler's minimum.
  */
 const describeStableScaleUpWait = (rollout: Rollout): string | null => {
   const replicas = findFreshObservation(rollout)?.stable?.replicas;
@@ -40,11 +40,11 @@ const hasPreviewPod = ({ plan }: Rollout): boolean => plan.target.preview?.own !
 /** The stages that start the new version next to stable, before it gets any user traffic. */
 export const preparingStages: readonly StageDefinition[] = [
   defineStage('claim', 'refused-by-cluster', { intent: () => ({ kind: 'claim' }) }),
-  // The application's preparation, which includes its migration, runs before stable's autoscaler is pinned. A migration
-  // can take a long time, and the autoscaler would be pinned throughout.
+  // The release's preparation, which includes its migration Job, runs before the minimum of stable's autoscaler is
+  // raised. A migration can take a long time, and stable could not scale down throughout.
   prepareApplicationStage,
-  // The autoscaler is pinned before the rollout relies on stable's pods. From here on, stable is not scaled below its
-  // initial size.
+  // The autoscaler's minimum is raised before the rollout relies on stable's pods. From this stage on, stable is not
+  // scaled below its initial size.
   defineStage('hold-autoscaler', 'autoscaler', {
     applies: ({ plan }) => plan.target.autoscaler !== null,
     intent: () => ({ kind: 'workload', stage: { kind: 'hold-autoscaler' } }),
@@ -60,9 +60,9 @@ export const preparingStages: readonly StageDefinition[] = [
     applies: ({ plan }) => listCopiedResources(plan.target, false).length > 0,
     intent: () => ({ kind: 'workload', stage: { kind: 'companions', services: false } }),
   }),
-  // This stage copies, for the canary, the Services through which pods are scraped. That may fail if a quota, which
-  // pre-flight could not read, allows only the canary's own Service. Continuing is safe, because missing metric data
-  // never passes the analysis.
+  // This stage gives the canary a copy of each Service through which stable's pods are scraped. That may fail on a
+  // ResourceQuota that pre-flight could not read. Continuing is safe, because missing metric data never passes the
+  // analysis.
   defineStage('scraped-services', 'refused-by-cluster', {
     applies: ({ plan }) => listCopiedResources(plan.target, true).length > 0,
     intent: () => ({ kind: 'workload', stage: { kind: 'companions', services: true } }),
@@ -76,7 +76,7 @@ export const preparingStages: readonly StageDefinition[] = [
     watchedStage: () => ({ kind: 'pin' }),
     waitingFor: describeWriteOrWorkloadWait,
   }),
-  // The preview pod is created here, so that it starts in parallel with the canary's pods.
+  // The pod for the `preview` input is created in this stage, so that it starts in parallel with the canary's pods.
   defineStage('preview', 'refused-by-cluster', {
     applies: hasPreviewPod,
     intent: () => ({ kind: 'workload', stage: { kind: 'preview' } }),
@@ -118,19 +118,20 @@ export const preparingStages: readonly StageDefinition[] = [
     },
     deadlineMs: ({ timings }) => timings.standMs + timings.verifyMs,
   }),
-  // The preview is opened after the `settle` stage. The preview pod has been ready throughout that wait, so the
-  // router's proxies know its endpoint.
+  // The route rule for `preview` is added after the `settle` stage. The preview pod has been ready throughout that
+  // wait, so the router's proxies know its endpoint.
   defineStage('open-preview', 'weight-not-confirmed', {
     applies: ({ plan }) => plan.target.preview !== undefined && !hasMatchCohort(plan.target),
     desiredTraffic: (rollout) => buildDesiredTraffic(rollout, 0),
     intent: ({ traffic }) => ({ kind: 'traffic', want: traffic.wanted }),
-    // The preview is announced as open only once the router has confirmed it as far as it can.
+    // The route rule for `preview` is announced as working only once the router has confirmed it as far as it can.
     waitingFor: describeWeightVerificationWait,
     deadlineMs: ({ timings }) => timings.verifyMs,
   }),
-  // The load test runs after the preview is open, because `load-url` reaches the canary through it.
+  // The load test runs after the route rule for `preview` is added, because `load-url` reaches the canary through that
+  // rule.
   loadStage,
-  // The workflow checks run once every way of reaching the canary is in place.
+  // The workflow checks run last, so that they can use the canary's Service and the route rule for `preview`.
   workflowsStage,
   // The canary gets its first traffic only after the watchdog Job has read the rollout's Lease. From then on, the
   // watchdog returns traffic to stable if the runner dies.

@@ -61,8 +61,8 @@ const needsMorePodsThanPreviousStep = ({ plan }: Rollout, step: number): boolean
   (plan.steps[step]?.canaryReplicas ?? plan.stableReplicas) > (plan.steps[step - 1]?.canaryReplicas ?? 0);
 
 /**
- * True if the weight is about to rise: the step is nearly over, needs no approval, has no suspicious metric, and is not
- * where the job ends.
+ * True if the weight is about to rise. The current step must be nearly over, need no approval, have no suspicious
+ * metric, and not end the job because of `until`.
  */
 const isWeightAboutToRise = (rollout: Rollout): boolean => {
   const { intervalMs, approval, asked } = getCurrentPlannedStep(rollout);

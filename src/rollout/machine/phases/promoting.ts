@@ -32,8 +32,8 @@ import {
 /** True if all traffic moves to the canary before stable is updated. */
 const shouldCanaryTakeAllTraffic = ({ plan }: Rollout): boolean => !isStableUpdatedUnderTraffic(plan);
 /**
- * True if stable is a separate Deployment that must be updated. Otherwise the canary, which has all traffic, becomes
- * stable at the point of no return.
+ * True if stable is a separate Deployment that must be updated. Otherwise, as on Knative, the canary itself becomes
+ * stable when it is promoted.
  */
 const needsStableUpdate = (rollout: Rollout): boolean => !willCanaryBecomeStable(rollout);
 /** True if the updated stable is analysed before it gets all traffic back. */
@@ -43,8 +43,8 @@ const shouldReturnTrafficInSteps = ({ plan }: Rollout): boolean => plan.abilitie
 const FIRST_RETURN_CANARY_WEIGHT = ALL_TRAFFIC - 2_000;
 
 /**
- * Returns the traffic split with which traffic starts to return to the updated stable. After an in-place update or a
- * failover, stable may already have more traffic than that, and then keeps it.
+ * Returns the traffic split with which traffic starts to return to the updated stable, which gets 20%. Stable keeps its
+ * share if it already has more, as with `promote-at: last-step`.
  */
 const buildFirstReturnTraffic = (rollout: Rollout): Traffic =>
   buildDesiredTraffic(rollout, Math.min(rollout.traffic.wanted.canary, FIRST_RETURN_CANARY_WEIGHT));
@@ -159,7 +159,7 @@ export const promotingStages: readonly StageDefinition[] = [
     onFailure: 'halt',
   }),
   // After `until: promotion`, the user's deploy step updates stable. The next two stages read stable and wait for that
-  // update. They are not part of the normal sequence, and are entered only by name.
+  // update. The normal sequence of stages skips them.
   defineStage('read-stable', 'stable-not-updated', {
     watchedStage: () => ({ kind: 'update-stable' }),
     waitingFor: () => 'the status of stable',
@@ -229,9 +229,9 @@ export const promotingStages: readonly StageDefinition[] = [
 ];
 
 /**
- * The stages that run after a failure past the point of no return. All traffic moves to the canary, which is known to
- * be good, and then the rollout halts. After an in-place update, the canary first gets the weight that its pods can
- * serve, and the rest once it has scaled up.
+ * The stages that run after a promotion has failed. All traffic moves to the canary, which is known to be good, and
+ * then the rollout halts. With `promote-at: last-step`, the canary first gets the weight that its pods can serve, and
+ * the rest once it has scaled up.
  */
 export const fallbackToCanaryStages: readonly StageDefinition[] = [
   defineStage('keep-canary', 'promote-failed', {

@@ -61,8 +61,8 @@ export const findFreshObservation = (rollout: Rollout): NonNullable<Rollout['obs
 };
 
 /**
- * True if the sticky cookie must keep clients on their version, which is the case while two different versions have
- * traffic. While traffic returns to the updated stable, both Deployments run the same version, and cookies would only
+ * True if the sticky cookie must keep clients on their version, because two different versions have traffic. No cookie
+ * is needed while traffic returns to the updated stable. Both Deployments then run the same version, and cookies would
  * keep stable from getting its planned share.
  */
 const needsStickyCookie = ({ plan, committedAt, undoes }: Rollout, canaryWeight: BasisPoints): boolean =>
@@ -72,9 +72,9 @@ const needsStickyCookie = ({ plan, committedAt, undoes }: Rollout, canaryWeight:
   (committedAt === null || undoes || plan.promoteAt === 'last-step');
 
 /**
- * Builds the traffic split for a canary weight. Where they apply, it includes the sticky cookie, and the route rule
- * that sends preview testers or a `match` cohort to the new version. That rule is dropped when the promotion is undone,
- * and for `match` it applies only during the cohort's own step.
+ * Builds the traffic split for a canary weight, with the sticky cookie and the route rule for `preview` or `match`
+ * where they apply. That rule is dropped when the promotion is undone. The rule for `match` applies only during the
+ * `match` step.
  */
 export const buildDesiredTraffic = (rollout: Rollout, canaryWeight: BasisPoints, mirror: BasisPoints = 0): Traffic => {
   const { plan, step, undoes } = rollout;
@@ -113,16 +113,16 @@ export const countLingeringCanaryPods = (rollout: Rollout): number =>
     : 0;
 
 /**
- * Describes the wait for the desired traffic split to take effect. Returns null once the router has given the strongest
- * confirmation that it can, or once the time that it needs to apply a change has passed.
+ * Describes the wait for the desired traffic split to take effect. Returns null once the router has confirmed the split
+ * as far as it can, or has had enough time to apply it.
  */
 export const describeWeightVerificationWait = (rollout: Rollout, now: Ms): string | null => {
   const routerWait = describeRouterStatusWait(rollout);
   const verification = findFreshObservation(rollout)?.verification;
   if (routerWait !== null || verification?.kind !== 'reached') return routerWait ?? 'the router';
   if (countLingeringCanaryPods(rollout) > 0) return 'the canary pods to terminate';
-  // Verification level V0 only shows that the route was written, not that the proxies have applied it. At that level,
-  // the rollout always waits the router's full settle time (`settleMs`).
+  // Level `V0` only shows that the route was written, not that the proxies have applied it. At that level, the rollout
+  // always waits as long as the router may need to apply a change (`settleMs`).
   if (verification.rung === rollout.plan.abilities.rung && verification.rung !== 'V0') return null;
   const writtenAt = rollout.stage.write.kind === 'done' ? rollout.stage.write.at : now;
   return now - writtenAt >= rollout.plan.timings.settleMs ? null : 'the router to apply the change';
@@ -145,8 +145,8 @@ export const describeCanaryPodsWait = (rollout: Rollout, desiredReplicas: number
   const observation = findFreshObservation(rollout);
   if (observation === null) return 'the status of the pods';
   const { canary } = observation;
-  // The user's own canary Deployment may still have ready pods of its previous version, so its count of ready pods is
-  // not enough. Only the progress that the workload adapter reports shows whether they have been replaced.
+  // The user's own canary Deployment may still have ready pods of its previous version, so counting ready pods is not
+  // enough. Only the progress of its rolling update shows whether they have been replaced.
   if (getWorkloadKind(rollout.plan.target).canary === 'borrowed' && observation.progress?.kind === 'pending')
     return observation.progress.waitingFor;
   if (canary === null) return 'the canary Deployment';

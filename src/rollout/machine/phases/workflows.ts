@@ -208,8 +208,8 @@ export const recordCheckOutcome = (
     const previous = rollout.workflows?.[index];
     return state !== previous?.state || run?.id !== previous.run?.id || rateLimitedMs !== previous.rateLimitedMs;
   });
-  // Any change to a check increases `revision`, which causes the state to be saved. A job that takes over can then find
-  // the check's workflow run.
+  // A change to a check's state, workflow run or rate-limit delay increases `revision`, which causes the state to be
+  // saved. A job that takes over can then find the check's workflow run.
   return { ...rollout, workflows: checks, revision: rollout.revision + (hasChanged ? 1 : 0) };
 };
 
@@ -260,7 +260,10 @@ export const findFailedCheck = (rollout: Rollout, now: Ms): RequestedCheck | nul
   return null;
 };
 
-/** Extends the deadlines of unfinished checks after a takeover by `gapMs`, the time in which no job could poll them. */
+/**
+ * Extends the deadlines of unfinished checks when a job takes over the rollout. They are extended by `gapMs`, the time
+ * in which no job could poll them.
+ */
 export const extendCheckDeadlines = (
   { workflows: checks }: Rollout,
   gapMs: Ms,

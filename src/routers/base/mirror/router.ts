@@ -63,7 +63,7 @@ export const withTrafficMirroring = (router: TrafficRouter, adapter: MirrorAdapt
   };
   /**
    * Extends a rollback's patches to set mirroring to 0%. With `isDeferred`, mirrors that are already at 0% are
-   * included, because the watchdog sends that patch later, when they may be active.
+   * included, because they may be active by the time the watchdog sends the patch.
    */
   const addMirrorRollback = (
     weightRequests: readonly WriteRequest[],

@@ -18,8 +18,8 @@ export type FindPublicAddress = PreviewCapability['findPublicAddress'];
 export type ServiceNameField = readonly [pointer: string, name: string, naming?: (service: string) => Json];
 
 /**
- * Describes how to build a preview route: a sibling of the user's route that takes precedence for preview requests and
- * ignores all others. Its functions are pure.
+ * Describes how to build a preview route: a second route object that takes precedence over the user's route for preview
+ * requests, and ignores all others. Its functions are pure.
  */
 export interface PreviewRouteAdapter {
   /** Returns true if this adapter handles the route's kind and API group. */
@@ -61,8 +61,9 @@ export interface PreviewRule {
 /** Describes how to insert preview rules into the user's own route. Its functions are pure. */
 export interface PreviewRulesAdapter {
   /**
-   * Builds the operations that add a preview rule ahead of each rule for `service`. It has the same conditions plus the
-   * cohort's, and routes to `previewService`. Fails with a reason if that is impossible.
+   * Builds the operations that add a preview rule ahead of each rule for `service`. The new rule has the same
+   * conditions plus the preview's header or cookie, and routes to `previewService`. Fails with a reason if that is
+   * impossible.
    */
   readonly open: (
     object: KubeObject,
@@ -115,11 +116,11 @@ const countMatchConditions = (match: UnknownRecord, list: 'headers' | 'queryPara
   asArray(match[list]).length;
 
 /**
- * Returns true if a preview would take requests away from another rule's `match`. That happens if `match` outranks
- * stable's match, but not the preview's copy of stable's match, which has one more header.
+ * Returns true if a preview rule would take requests away from another Gateway API rule. That happens if the other
+ * rule's `match` outranks stable's, but not the preview's, which has one more header.
  *
- * The Gateway API ranks matches by path, method, number of headers, number of query parameters, and then the older
- * route: https://gateway-api.sigs.k8s.io/reference/spec/#httprouterule
+ * Matches are ranked by path, method, number of headers, number of query parameters, and then the older route:
+ * https://gateway-api.sigs.k8s.io/reference/spec/#httprouterule
  */
 export const wouldPreviewOverrideMatch = (
   match: UnknownRecord,

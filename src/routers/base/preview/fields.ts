@@ -35,7 +35,7 @@ export interface PreviewFieldsAdapter {
    */
   readonly listClosedFields: (cohort: Cohort) => readonly RouteFieldValue[];
   readonly address?: FindPublicAddress;
-  /** Explains why the router cannot match this cohort's header or cookie. Returns null if it can. */
+  /** Explains why the router cannot match the preview's header or cookie. Returns null if it can. */
   readonly describeObstacle: (cohort: Cohort) => string | null;
 }
 

@@ -41,8 +41,8 @@ const doesPreviewTargetService = ({ rules }: RouteWithPreviewRules, service: str
   rules.length > 0 && rules.every((rule) => rule.service === null || rule.service === service);
 
 /**
- * Adds previews to a router that cannot use a sibling route. Each preview rule is inserted into the user's route, ahead
- * of the rule that it copies.
+ * Adds previews to a router that cannot use a second route object for them. Each preview rule is inserted into the
+ * user's route, ahead of the rule that it copies.
  */
 export const withPreviewRules = (router: TrafficRouter, adapter: PreviewRulesAdapter): TrafficRouter => {
   const readPreviewRules = (object: KubeObject, target: Target): readonly PreviewRule[] =>

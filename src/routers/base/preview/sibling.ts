@@ -92,8 +92,8 @@ const doesPreviewTargetService = ({ adapter, copy }: PreviewPair, service: strin
 };
 
 /**
- * Builds a JSON Patch test of the annotation that holds the preview condition. Returns none if the condition is in the
- * spec.
+ * Builds a JSON Patch test of the annotation that holds the preview's header or cookie condition. Returns an empty list
+ * if the condition is in the route's spec.
  */
 const buildConditionAnnotationTests = (
   { adapter }: PreviewPair,
@@ -124,8 +124,9 @@ const buildRetargetPreviewPatch = (
   ]);
 
 /**
- * Points the preview route at the new version. If the route is missing, it is first created pointing at stable. A
- * create request cannot test the fencing token, so one that arrives late must not be able to expose the new version.
+ * Builds the requests that point the preview route at the new version. A missing route is first created pointing at
+ * stable. A create request cannot test that this run still holds the lock, so a late one must not expose the new
+ * version.
  */
 const planPreviewRoute = (
   pair: PreviewPair,
@@ -206,7 +207,10 @@ export const withPreviewRoutes = (router: TrafficRouter, adapters: readonly Prev
   };
   const planPreviewRemoval = (cache: ObjectCache, target: Target, guard: FencingGuard): readonly WriteRequest[] =>
     listPreviewRouteRefs(target).flatMap((ref) => buildManagedDeleteRequest(cache, ref, guard) ?? []);
-  /** Points the preview routes back at stable. The patches test the same fencing token as the rollback patch. */
+  /**
+   * Builds the patches that point the preview routes back at stable. Like every rollback patch, they test the
+   * annotation that allows a rollback.
+   */
   const planPreviewRollback = (
     cache: ObjectCache,
     target: Target,

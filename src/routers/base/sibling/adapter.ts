@@ -21,8 +21,8 @@ export interface RouteLocation {
 }
 
 /**
- * A field that must be equal in the user's route and its canary copy. Otherwise a different controller would serve the
- * copy.
+ * A field that must be equal in the user's route and in the canary's copy of that route. Otherwise a different
+ * controller would serve the copy.
  */
 export interface SharedRouteField {
   /** The field's name in messages, such as `spec.ingressClassName`. */
@@ -48,7 +48,7 @@ export interface UserRoute {
 
 /**
  * The adapter for a route kind that splits traffic through a second object. The user's route stays unchanged, while a
- * copy routes to the canary and holds the weight. Its functions are pure.
+ * copy of it routes to the canary and holds the weight. The adapter's functions are pure.
  */
 export interface SiblingRouteAdapter {
   readonly kind: SupportedRouteKind;
@@ -85,7 +85,7 @@ export interface SiblingRouteAdapter {
    * Hosts and paths are not included. The API server may fill in defaults for absent fields.
    */
   readonly sharedFields: (object: KubeObject) => readonly SharedRouteField[];
-  /** The JSON Pointer to the weight in the canary copy. */
+  /** The JSON Pointer to the weight in the canary's copy of the route. */
   readonly weightAt: string;
   /** The weight value that sends the canary no traffic, whatever else the canary's copy of the route contains. */
   readonly zeroWeight: Json;

@@ -1,4 +1,5 @@
-// Checks that routes can be split with a canary copy, before the first write and during the rollout.
+// Checks that each route can be split by creating a copy of it for the canary. The checks run before the first write
+// and during the rollout.
 import type { Finding } from '../../../findings/finding.ts';
 import { formatObjectRef, type ObjectCache } from '../../../kube/objects/objects.ts';
 import type { Target } from '../../../model/plan.ts';
@@ -43,7 +44,7 @@ const checkRouteDuringRollout = (
     ),
   );
 
-/** Checks that each of the rollout's routes can be split with a canary copy. */
+/** Checks that each of the rollout's routes can be split by creating a copy of it for the canary. */
 export const checkSiblingRoutes = (
   cache: ObjectCache,
   target: Target,

@@ -146,8 +146,8 @@ const formatFieldValue = (value: unknown): string =>
   value == null ? 'absent' : toCanonicalJson(value).slice(0, MAX_QUOTED_LENGTH);
 
 /**
- * Explains why the canary copy may be served by a different controller than the user's route. Returns null if nothing
- * suggests that.
+ * Explains why the canary's copy of a route may be served by a different controller than the user's route. Returns null
+ * if nothing suggests that.
  */
 export const describeControllerMismatch = (
   { ref, userRoute, copyRef, copy }: SiblingPair,
@@ -170,8 +170,8 @@ const findMissingLocation = (
   expectedLocations.find(({ signature }) => !locations.some((location) => location.signature === signature)) ?? null;
 
 /**
- * Describes an outside edit to the user's route or its canary copy that breaks the split. Returns null if there is
- * none.
+ * Describes another client's edit that breaks the traffic split, in the user's route or in the canary's copy of it.
+ * Returns null if there is none.
  */
 export const describeOutsideRouteEdit = (
   pair: SiblingPair,
@@ -243,11 +243,11 @@ const buildSharedFieldTests = (
     : adapter.sharedFields(userRoute).map(({ pointer, value }) => buildTestOperation(pointer, value));
 
 /**
- * Creates the canary's copy of a route, always with weight 0. A create request cannot test the fencing token, so one
- * that arrives late must not be able to shift traffic.
+ * Builds the request that creates the canary's copy of a route, always with weight 0. A create request cannot test that
+ * this run still holds the lock, so a late one must not shift traffic.
  *
- * The copy gets the fencing token that permits a rollback only if the user's route still has it. That token is removed
- * at the point of no return.
+ * The copy gets the annotation that allows a rollback only if the user's route still has it. The promotion removes that
+ * annotation.
  */
 const buildCreateCopyRequest = (
   pair: SiblingPair,
@@ -314,7 +314,10 @@ export const planCanaryCopyWeight = (
   return ok([buildJsonPatchRequest(copyRef, operations)]);
 };
 
-/** Builds a patch that sets the canary copy's weight to 0, regardless of the current weight and the lock holder. */
+/**
+ * Builds a patch that sets the weight in the canary's copy of a route to 0, whatever the current weight is and
+ * whichever run holds the lock.
+ */
 export const buildCopyRollbackPatch = (
   { copyRef }: PairWithCopy,
   adapter: SiblingRouteAdapter,
