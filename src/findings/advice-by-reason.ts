@@ -84,8 +84,8 @@ const NEXT_STEP_BY_CAUSE: Readonly<Record<PresetFailureCause, string | null>> = 
 };
 
 /**
- * The advice after a rollback caused by the `load` input's generated requests. The key is the reason code and the
- * `failed-metric` output.
+ * The advice after a rollback caused by the `load` input's generated requests. Each key is a reason code, a space, and
+ * the name of the failed metric.
  */
 const NEXT_STEP_BY_LOAD_METRIC: ReadonlyMap<string, string> = new Map([
   [
@@ -117,8 +117,8 @@ export const ROLLBACK_DOCS_PAGE = 'docs/operate/rolled-back.md';
 export const getNextStepForReason = (code: ReasonCode): string | null => NEXT_STEPS[code];
 
 /**
- * Returns a finding's own advice. An error without advice falls back to the default for its reason code, but a warning
- * does not.
+ * Returns the advice of a pre-flight finding. An error without advice gets the default advice for its reason code, but
+ * a warning or note does not.
  */
 export const getFindingAdvice = ({
   severity,

@@ -35,8 +35,8 @@ export const downgradeAllowedErrors = (findings: readonly Finding[], allow: read
   });
 
 /**
- * Removes warnings whose rule id is listed in `allow`. An error that the same `allow` entry downgraded to a warning
- * stays visible.
+ * Removes warnings and notes whose rule id is listed in `allow`. An error that the same `allow` entry downgraded to a
+ * warning stays visible.
  */
 export const withoutAllowedWarnings = (findings: readonly Finding[], allow: readonly string[]): readonly Finding[] =>
   findings.filter(({ severity, rule, allowedBy }) => {
@@ -45,8 +45,8 @@ export const withoutAllowedWarnings = (findings: readonly Finding[], allow: read
   });
 
 /**
- * Warns about `allow` entries that match no finding, so that typos are noticed. Valid rule ids and the metric
- * overrides, such as `unseen-series`, never get this warning, because a workflow may need them in some runs only.
+ * Warns about `allow` entries that match no finding, so that typos are noticed. Valid rule ids and the values in
+ * `METRIC_ALLOWANCES` never get this warning, because a workflow may need them in some runs only.
  */
 export const checkUnusedAllowEntries = (findings: readonly Finding[], allow: readonly string[]): readonly Finding[] => {
   const knownNames = [

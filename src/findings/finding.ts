@@ -55,8 +55,8 @@ export interface Finding {
    */
   readonly rollbackRisk?: RollbackRisk;
   /**
-   * Set if the problem is temporary. The value `soon` means that it will certainly clear up. `perhaps` means that it
-   * may clear up, for example once new pods have started.
+   * Set if the problem is temporary. With `soon`, the problem will certainly clear up. With `perhaps`, it may clear up,
+   * for example once new pods have started.
    */
   readonly passes?: 'soon' | 'perhaps';
   /**
@@ -97,7 +97,10 @@ export const formatWarningText = (warning: Finding): string => {
   return `${formatFindingLine(warning, text)}${toPaste === '' ? '' : `\n${toPaste}`}`;
 };
 
-/** Formats a note as one line of the log. Advice that includes a snippet to paste is left to the plan's report. */
+/**
+ * Formats a pre-flight note as one log line. If its advice includes a snippet to paste, the advice is omitted here and
+ * shown only in the `plan` report.
+ */
 export const formatNoteLine = (note: Finding): string => {
   const { text, toPaste } = splitAdvice(note.advice ?? '');
   return text === '' || toPaste !== '' ? note.message : formatFindingLine(note, text);

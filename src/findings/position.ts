@@ -21,18 +21,17 @@ export const createConfigFinding = (rule: RuleId, at: Position, message: string)
 /** Returns a position without line or column, for a finding about a whole input or a missing input. */
 export const getInputPosition = (name: string): Position => ({ file: name, line: null, column: null, path: '' });
 
-/** Turns an error into a warning. A note stays a note. */
+/** Downgrades an error finding to a warning. Returns a warning or note unchanged. */
 export const downgradeToWarning = (finding: Finding): Finding =>
   finding.severity === 'error' ? { ...finding, severity: 'warning' } : finding;
 
-// A line break or escape sequence in a message could start a new log line, which the GitHub runner may interpret as a
-// workflow command.
+// Matches control characters in a message. A line break could start a new log line, which the GitHub runner may
+// interpret as a workflow command.
 const CONTROL_CHARACTERS = /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]+/gu;
 
 /**
- * Formats a finding on one line as `.github/canary.yml:14:9: message [rule-id]`, or as `message [rule-id]` if it has no
- * position. The line starts with a path or an input's name, so the caller must guard against a leading `::`, which
- * marks a workflow command.
+ * Formats a finding as `.github/canary.yml:14:9: message [rule-id]`, or as `message [rule-id]` if it has no position.
+ * The caller must escape a leading `::` in the path or input name, because it would start a workflow command.
  */
 export const formatFindingWithPosition = ({ at, message, rule }: Finding): string =>
   withRuleId(at === undefined ? message : `${formatPosition(at)}: ${message}`.replace(CONTROL_CHARACTERS, ' '), rule);

@@ -37,21 +37,21 @@ const COMMAND_EVENTS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * The commands that run without a check of the event sender's write access. `status` changes nothing. `sweep` only does
- * recovery work that is due anyway, and that must not depend on who triggered it.
+ * These commands do not require the event's sender to have write access. `status` changes nothing. `sweep` only
+ * recovers rollouts that need it anyway, and that recovery must not depend on who triggered the workflow.
  */
 const UNRESTRICTED_COMMANDS: ReadonlySet<string> = new Set(['status', 'sweep']);
 
 /**
- * Returns the login of the user who started this attempt. On a re-run, that may differ from the original actor, whose
- * permissions the run keeps.
+ * Returns the login of the user who started this attempt of the workflow run. A re-run may be started by another user,
+ * but keeps the permissions of the original actor.
  */
 export const getTriggeringActor = (context: RunContext): string | null => context.triggeringActor ?? context.actor;
 
 /**
- * Identifies the user behind a control command, or refuses the command. A `/canary` comment is verified through the
- * GitHub API. Any other event must be triggered by a user with write access. An empty event name means that the process
- * is not on a GitHub runner.
+ * Identifies the user behind a command such as `abort`, or refuses the command. A `/canary` comment is verified through
+ * the GitHub API. Other events need a sender with write access, except for `status`, `sweep` and some aborts by GitHub
+ * Apps. An empty event name means that the process is not on a GitHub runner.
  */
 export const authorizeCommandActor = async (
   context: RunContext,
@@ -79,10 +79,11 @@ export const authorizeCommandActor = async (
 };
 
 /**
- * Returns true for an `abort` that a GitHub App triggered, which is allowed without a permission check. Apps close
- * outdated pull requests, and merge others whose release then fails its tests. If such an abort were refused, no person
- * would be there to repeat it. An abort only returns traffic to stable, so an attacker who triggers the app gains
- * nothing.
+ * True if a GitHub App triggered an `abort` through a pull request event or a chain of several `workflow_run` events.
+ * No permission check is needed then, because an abort only returns traffic to stable.
+ *
+ * Apps close outdated pull requests, and merge others whose release then fails its tests. If their abort were refused,
+ * no person would be there to repeat it.
  */
 const isAbortByGitHubApp = ({ event, cause }: RunContext, command: string): boolean =>
   command === 'abort' &&
@@ -108,9 +109,9 @@ const PUBLIC_DISCUSSION_EVENTS: ReadonlySet<string> = new Set([
 /**
  * Returns the reason why this workflow run must not start a release, or null if it may.
  *
- * A `workflow_run` event may hide that a fork's pull request caused it. In that case its sender needs write access. The
- * exception is a GitHub App that started a chain of several `workflow_run` events, because apps that merge pull
- * requests push under their own name.
+ * The sender of a `workflow_run` event needs write access if a fork's pull request may have caused the event. A GitHub
+ * App that started a chain of several `workflow_run` events is exempt, because apps that merge pull requests push under
+ * their own name.
  */
 export const findReleaseDenialReason = async (
   context: RunContext,

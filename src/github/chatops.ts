@@ -16,22 +16,28 @@ import { describeMissingWriteAccess, fetchRepositoryAccess } from './permission.
 export interface VerifiedComment {
   /** The author's bare GitHub login, which is compared with the list of approvers. */
   readonly by: string;
-  /** The comment's `Command.id`, which ensures that each comment is processed only once. */
+  /**
+   * The id of the comment's command, as `comment-ID`. It is saved with the rollout, so that each comment is processed
+   * only once.
+   */
   readonly id: string;
   readonly commentId: number;
   readonly createdAt: Ms;
   /** The repository as `owner/name`. A pull request number is only unique within a repository. */
   readonly repository: string;
   readonly pullRequest: number;
-  /** The id in `/canary abort ROLLOUT-ID`. Null if the comment applies to whichever rollout is open. */
+  /**
+   * The rollout id in a comment such as `/canary abort ROLLOUT-ID`. Null if the comment names no id, and so applies to
+   * the rollout in progress.
+   */
   readonly rolloutId: string | null;
 }
 
 type CommandRefusal = Result<never, Reason>;
 
 /**
- * The commands that a `/canary` comment may contain. `rollback` is recognised but always refused with a reply, because
- * a finished rollout has no saved state that shows whether the comment belongs to it.
+ * The commands that a `/canary` comment may contain. `rollback` is recognised only so that it can be refused with a
+ * reply. A finished rollout has no saved state, so the comment cannot be matched to it.
  */
 export const COMMENT_COMMANDS: readonly string[] = ['status', ...ROLLOUT_COMMANDS, 'rollback'];
 
@@ -104,8 +110,8 @@ export const verifyCommentCommand = async (
 };
 
 /**
- * Fetches the comment again and returns its creation time. Refuses the command if the comment differs from the event's
- * copy.
+ * Fetches the comment again and returns its creation time. Refuses the command if the comment differs from the one in
+ * the event payload.
  */
 const refetchCommentCreationTime = async (
   github: GitHubClient,

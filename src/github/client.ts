@@ -19,7 +19,10 @@ interface RateLimit {
   observe(headers: unknown, isLimited: boolean): void;
   /** Returns the earliest time for the next request, or null if it may be sent immediately. */
   retryAt(): Ms | null;
-  /** True if the rest of this hour's requests should be reserved for checks, commands and final reports. */
+  /**
+   * True if less than 10% of the hourly rate limit remains. The remaining requests are then reserved for checks,
+   * commands and final reports.
+   */
   isLow(): boolean;
 }
 
@@ -111,8 +114,8 @@ export const isTransientGitHubProblem = ({ kind }: GitHubProblem): boolean =>
 type Params = Readonly<Record<string, unknown>>;
 
 /**
- * A GitHub API client that returns errors instead of throwing. Each request has a timeout from `GitHubTimeouts`. A call
- * that the job is not waiting for may take twice that long, because it is retried once.
+ * A GitHub API client that returns errors instead of throwing. Each request has a timeout from `GitHubTimeouts`. A
+ * background call may take twice that long, because it is retried once after a timeout.
  */
 export interface GitHubClient extends Pick<RateLimit, 'isLow'> {
   /**
@@ -212,9 +215,9 @@ export const createGitHubClient = (options: GitHubClientOptions): GitHubClient =
       const firstAttempt = await sendOnce(route, parameters);
       if (firstAttempt.retryMs === null || firstAttempt.retryMs > patienceMs || !canRetryRequest(route, firstAttempt))
         return firstAttempt.result;
-      // Retries are restricted while the job is waiting for its GitHub calls to finish. A request that began before
-      // that wait is not retried, because the job has newer reports to send. A request that timed out is not retried
-      // either, because there is no time for a second timeout.
+      // While the job is blocked on its outstanding GitHub calls, two kinds of request are not retried. A request that
+      // began earlier is dropped, because the job has newer reports to send. A request that timed out is dropped,
+      // because there is no time for a second timeout.
       if (waits.isAwaited() && (!wasAwaited || firstAttempt.isTimeout)) return firstAttempt.result;
       // The extra millisecond is needed because a timer may fire a millisecond early.
       await sleep(firstAttempt.retryMs + 1);
@@ -244,8 +247,8 @@ const SILENT_LOGGER = {
 export const CREATE_STATUS_ROUTE = 'POST /repos/{owner}/{repo}/statuses/{sha}';
 
 /**
- * A POST without a response may have succeeded, so a retry could create a duplicate comment. A rate-limited POST had no
- * effect, and is safe to retry.
+ * True if a failed GitHub request is safe to retry. Most POSTs are not, because one may have succeeded without a
+ * response, and a retry could duplicate a comment. A rate-limited POST had no effect, so it can be retried.
  */
 const canRetryRequest = (route: string, attempt: Attempt): boolean =>
   !route.startsWith('POST ') ||
@@ -311,8 +314,9 @@ interface ErrorTracker {
 }
 
 /**
- * `action` completes the warning "Could not …", such as "comment on the pull request". `permission` is the entry in the
- * workflow's `permissions:` that allows it.
+ * Creates the tracker that warns once about a reporter's failed GitHub requests. `action` completes the warning "Could
+ * not …", such as "comment on the pull request". `permission` is the entry in the workflow's `permissions:` that the
+ * requests need.
  */
 export const createGitHubErrorTracker = (
   action: string,

@@ -31,8 +31,8 @@ export interface CommandThreadOptions {
   readonly context: RunContext;
   readonly command: string;
   /**
-   * The cluster's name in replies, because each of several clusters posts its own reply. Unset if the cluster has no
-   * name.
+   * The cluster name to show in the reply, because the job of each cluster posts its own reply. Unset if the cluster
+   * has no name.
    */
   readonly cluster?: string;
   readonly now: () => Ms;
@@ -104,9 +104,9 @@ interface CommandRequest {
 }
 
 /**
- * Builds the reply to a `/canary` comment. Only a refused command and `status` get a reply, because the rollout's own
- * comment shows everything else. A reply must not begin with `/canary`, or it could trigger the workflow again in a
- * loop.
+ * Builds the reply to a `/canary` comment, or returns null. Only `status` and refused commands get a reply, because the
+ * rollout's pull request comment shows all other outcomes. A reply must not begin with `/canary`, or it could trigger
+ * the workflow in a loop.
  */
 const buildReplyComment = (outcome: RunOutcome, request: CommandRequest, now: Ms): string | null => {
   if (outcome.kind === 'rejected') return inlineTextToMarkdown(formatRefusalReply(outcome.reason.text, request));
@@ -130,7 +130,7 @@ const formatRefusalReply = (why: string, { command, context, cluster }: CommandR
   return inlineText`👎 ${inlineCode(`/canary ${command}`)} by ${inlineCode(authorLogin)} was refused${clusterSuffix}: ${withWorkflowLink(why, workflowUrl)}.${details}`;
 };
 
-/** Only the URL of the current workflow becomes a link. Any other URL in the text stays plain text. */
+/** Turns the current workflow's URL in a message into a link. Any other URL stays plain text. */
 const withWorkflowLink = (text: string, url: string | null): InlineText => {
   const sentence = text.replace(/\.$/, '');
   if (url === null || !sentence.includes(url)) return messageToInlineText(sentence);

@@ -48,8 +48,8 @@ interface CommentUpdate {
   /** True if the update only reports that another run holds the lock. It must not overwrite that run's comment. */
   readonly isOnlyIfNew: boolean;
   /**
-   * True if the release was rejected and changed nothing. If the cluster could not be identified either, the rejection
-   * is not posted as a second comment when the Deployment already has one.
+   * True if the release was rejected and changed nothing. If the cluster cannot be identified, a rejection does not add
+   * a second pull request comment about the same Deployment.
    */
   readonly isRejection: boolean;
   /** True for this run's final update of the comment. */
@@ -196,22 +196,21 @@ type LocateComment = (
 ) => Promise<Result<CommentLocation, GitHubProblem>>;
 
 /**
- * How many of a run's first updates look up its pull request comment again, instead of reusing the last one. The final
- * update does so too. This detects that two jobs that started together have both chosen the same comment to edit.
+ * The number of initial updates for which a run looks up its pull request comment again, as it does for the final
+ * update. The lookups detect that two jobs that started together chose the same comment to edit.
  */
 const INITIAL_LOOKUP_COUNT = 2;
 
 /**
  * Creates the function that finds which pull request comment to edit. If the cluster has a `cluster-name`, or cannot be
- * identified at all, the comment is looked up only once. Otherwise it is looked up before each of the first edits and
- * before the last one. A lookup before every edit would use up the GitHub rate limit, which all releases of a
- * repository share.
+ * identified at all, the comment is looked up only once. Otherwise it is looked up before the first two writes and the
+ * last one. A lookup before every write would use up the repository's GitHub rate limit.
  */
 const createCommentLocator = ({ client, context, clusterMark }: CommentReporterOptions): LocateComment => {
   const findComments = createCommentFinder(client);
   /**
-   * Finds the comments that this cluster wrote before it had a name. They are reused, because they would otherwise stay
-   * and be mistaken for current reports.
+   * Finds the pull request comments that were written for this cluster before `cluster-name` was set. They are reused,
+   * because they would otherwise be mistaken for current reports.
    */
   const findCommentsWithoutClusterName = async (
     place: PullRequestRef,
@@ -243,7 +242,7 @@ const createCommentLocator = ({ client, context, clusterMark }: CommentReporterO
     lookupCount += 1;
     const comments =
       listResult.value.length > 0 ? listResult.value : await findCommentsWithoutClusterName(place, target);
-    // GitHub may not list a comment that was just written, so the last known copy is the fallback.
+    // GitHub may not list a comment that was just written, so the response to the last write is the fallback.
     const currentComment =
       lastComment === null ? null : (comments.find(({ id }) => id === lastComment.id) ?? lastComment);
     const existing =
@@ -303,11 +302,11 @@ type FindComments = (
 ) => Promise<Result<readonly ExistingComment[], GitHubProblem>>;
 
 /**
- * Finds this action's own comments on a pull request, by their hidden marker and their author. The marker alone is not
- * enough: anyone can paste it into a comment, which the token would then overwrite.
+ * Creates the function that finds this action's comments on a pull request, by their hidden marker and their author.
+ * The marker alone is not enough, because anyone can paste it into a comment.
  *
- * The workflow's `GITHUB_TOKEN` writes as a bot and cannot query its own login, so any bot's comment is accepted. For
- * other tokens, the author must be the token's user.
+ * The author must be the token's user or a bot. Any bot is accepted, because `GITHUB_TOKEN` writes as a bot and cannot
+ * query its own login.
  */
 export const createCommentFinder = (client: GitHubClient): FindComments => {
   let login: string | null | 'unknown' = 'unknown';
@@ -350,8 +349,8 @@ const parseExistingComment = (comment: unknown): ExistingComment | null => {
 };
 
 /**
- * Returns the event's pull request, or else the newest open or merged pull request that contains the commit. Open ones
- * are preferred, and those closed without a merge are ignored. Returns null if there is none.
+ * Returns the number of the event's pull request, or else of a pull request that contains the commit. The newest open
+ * one is preferred, then the most recently merged one. Returns null if there is neither.
  */
 const findPullRequestNumber = async (
   client: GitHubClient,
@@ -371,8 +370,8 @@ const findPullRequestNumber = async (
 };
 
 /**
- * Adds the pull request that contains the run's commit. The rollout saves it, and comments there may control the
- * rollout. If GitHub does not respond, the pull request stays unknown and only workflow jobs can control the rollout.
+ * Adds the pull request that contains the run's commit to the context. `/canary` comments on that pull request can then
+ * control the rollout. If the lookup fails, the pull request stays unknown, and comments cannot control the rollout.
  */
 export const withPullRequest = async (client: GitHubClient | null, context: RunContext): Promise<RunContext> => {
   if (client === null || context.pullRequest !== null) return context;

@@ -115,7 +115,10 @@ const buildWorkflowUrl = (environment: EnvironmentVariables): string | null => {
   return `${server}/${repository}/actions/workflows/${encodeURIComponent(file)}`;
 };
 
-/** Returns the head commit of events for which `GITHUB_SHA` is not the commit to report on. */
+/**
+ * Returns the commit to report on for events such as `pull_request` and `workflow_run`, whose `GITHUB_SHA` may be
+ * another commit. Returns null for other events.
+ */
 const readEventHeadSha = (payload: unknown): string | null =>
   getJsonString(payload, 'pull_request', 'head', 'sha') ??
   getJsonString(payload, 'workflow_run', 'head_sha') ??
@@ -144,7 +147,10 @@ const readPullRequestNumber = (payload: unknown): number | null => {
   return getJsonField(payload, 'issue', 'pull_request') === null ? null : getJsonNumber(payload, 'issue', 'number');
 };
 
-/** If the head repository is missing from the payload, it was a fork that has been deleted. */
+/**
+ * Detects whether the event's code comes from a fork. A head repository that is missing from the payload counts as a
+ * deleted fork.
+ */
 const detectForkOrigin = (payload: unknown, repository: string): RunContext['origin'] => {
   if (getJsonField(payload, 'pull_request') !== null)
     return detectPullRequestOrigin(getJsonField(payload, 'pull_request'), repository);
@@ -218,13 +224,16 @@ const readUpstreamRunOrder = (environment: EnvironmentVariables, run: unknown): 
   return { workflow: `${environment['GITHUB_REPOSITORY'] ?? ''}/${path.replace(/@.*$/, '')}`, number, trigger };
 };
 
-/** Returns an empty object if the runner does not provide a run number. */
+/**
+ * Reads the workflow run's number, attempt and step. Returns an empty object if the runner does not provide a run
+ * number.
+ */
 export const readRunAttempt = (environment: EnvironmentVariables, payload: unknown): RunAttempt => {
   const upstream = getJsonField(payload, 'workflow_run');
   const order = readUpstreamRunOrder(environment, upstream) ?? readCurrentRunOrder(environment, payload);
   if (order === null) return {};
-  // With a `workflow_run` trigger, re-running the upstream workflow starts this workflow again. A user does that as
-  // deliberately as re-running this workflow, so both kinds of re-run raise the attempt number.
+  // With a `workflow_run` trigger, re-running the upstream workflow starts this workflow again. Both kinds of re-run
+  // are deliberate, so both count towards the attempt number.
   const attempt =
     (parsePositiveInteger(environment['GITHUB_RUN_ATTEMPT']) ?? 1) + (getJsonNumber(upstream, 'run_attempt') ?? 1) - 1;
   const step = computeShortHash(

@@ -37,14 +37,14 @@ const WRITE_ACCESS_EVENTS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Only these pull request actions require write access. The `triage` role can label, assign, close and request reviews,
- * and an author without any role can edit and close.
+ * These `pull_request` actions prove that the sender has write access. Others do not: the `triage` role can label,
+ * assign, close and request reviews, and any author can edit and close.
  */
 const WRITE_ACCESS_PULL_ACTIONS: ReadonlySet<string> = new Set(['auto_merge_enabled', 'enqueued', 'synchronize']);
 
 /**
- * After these events, a workflow run's data does not reliably show whether a pull request from a fork caused it.
- * `workflow_run` is listed because any event may have started its chain of runs.
+ * If one of these events started the upstream run, a `workflow_run` payload does not reliably show whether a fork's
+ * pull request caused it. `workflow_run` itself is listed because any event may have started a chain of runs.
  */
 const EVENTS_THAT_HIDE_FORKS: ReadonlySet<string> = new Set([
   'issue_comment',
@@ -55,8 +55,8 @@ const EVENTS_THAT_HIDE_FORKS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * GitHub's merge queue pushes only pull requests that a user with merge permission has queued ("Merge when ready"). No
- * user can have this login, because of its brackets:
+ * The login of GitHub's merge queue. It is trusted, because it pushes only pull requests that a user with merge
+ * permission has queued. No user can have this login, because of its brackets. Source:
  * https://docs.github.com/en/pull-requests/collaborating-with-pull-requests/incorporating-changes-from-a-pull-request/merging-a-pull-request-with-a-merge-queue
  */
 const MERGE_QUEUE_LOGIN = 'github-merge-queue[bot]';
@@ -72,8 +72,8 @@ const buildUnverifiedSender = (eventDescription: string, person: unknown): Event
 });
 
 /**
- * Decides whether the event's sender is trusted or must be verified. An empty event name means that the process is not
- * on a GitHub runner, so only its credentials limit it.
+ * Decides whether the event's sender is trusted or must be verified. An empty event name is trusted, because the
+ * process is then not on a GitHub runner and only its own credentials limit it.
  */
 export const classifyEventSender = (event: string, payload: unknown): EventSender => {
   if (event === '' || WRITE_ACCESS_EVENTS.has(event)) return TRUSTED_SENDER;

@@ -19,7 +19,7 @@ export interface UnsentReports {
   readonly settings: ReportSettings;
   /** The hash that identifies the cluster in reports, for each namespace. */
   readonly clusterMarks: ReadonlyMap<string, string | null>;
-  /** The reports of other rollouts that this job ended, for example in a sweep. */
+  /** The reports of other rollouts that this job ended, for example with `command: sweep`. */
   readonly ended: readonly Parameters<Reporter['report']>[];
   readonly conclusion: Parameters<Reporter['conclude']> | null;
   /** Replies to a `/canary` comment that were not sent because of a rate limit. */
@@ -41,7 +41,8 @@ interface OutboxOptions extends Pick<UnnamedClusterHooks, 'clusterMark'> {
   readonly client: GitHubClient | null;
   readonly settings: ReportSettings;
   /**
-   * Receives the final reports before they are sent, because a cancelled step may be killed while it waits for GitHub.
+   * Called with the final reports before they are sent, so that they can be saved. A cancelled workflow step may be
+   * killed while it waits for GitHub.
    */
   readonly onFinalReports: (unsent: UnsentReports) => void;
 }
@@ -115,8 +116,8 @@ export const createGitHubOutbox = ({ client, settings, clusterMark, onFinalRepor
 const ACTION_STATE_KEY = 'unsent';
 
 /**
- * The action's state reaches the post step as an environment variable, which is too small for a report. The state
- * therefore holds the path of a file.
+ * Saves the unsent GitHub reports to a file for the action's post step. Only the file's path goes into the action's
+ * state, because the state is an environment variable and too small for a report.
  */
 export const saveUnsentReports = (unsent: UnsentReports | null, folder: string | null): void => {
   const path = join(folder ?? tmpdir(), `canary-rollout-unsent-${randomUUID()}`);

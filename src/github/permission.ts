@@ -13,12 +13,11 @@ const WRITE_ROLES = new Set(['admin', 'maintain', 'write']);
 const READ_ONLY_ROLES = new Set(['triage', 'read', 'none']);
 
 /**
- * Checks whether a user has write access to the repository. The user's id is compared too, because another user can
- * take over a released login. An event's `author_association` does not indicate permissions.
+ * Checks whether a user has write access to the repository. The user id is compared too, because a login can pass to
+ * another user after a rename. An event's `author_association` is not used, because it does not indicate permissions.
  *
- * The response's `permission` is the base role (`maintain` counts as `write`, `triage` as `read`). It also covers
- * custom roles, whose name is in `role_name`:
- * https://docs.github.com/en/rest/collaborators/collaborators#get-repository-permissions-for-a-user
+ * The response's `permission` is the base role, also for custom roles: `maintain` counts as `write`, and `triage` as
+ * `read`. See https://docs.github.com/en/rest/collaborators/collaborators#get-repository-permissions-for-a-user
  */
 export const fetchRepositoryAccess = async (
   client: GitHubClient,

@@ -18,7 +18,10 @@ export interface ReportTarget {
 export const formatReportTargetName = ({ namespace, deployment }: ReportTarget): string =>
   namespace === null ? deployment : `${namespace}/${deployment}`;
 
-/** Callbacks that keep the reports of unnamed clusters apart. */
+/**
+ * Callbacks that stop clusters without a `cluster-name` from overwriting each other's pull request comments and commit
+ * statuses.
+ */
 export interface UnnamedClusterHooks {
   /** Returns a hash that is unique to this cluster, or null if the cluster cannot be identified. */
   readonly clusterMark: (namespace: string) => Promise<string | null>;
@@ -26,7 +29,10 @@ export interface UnnamedClusterHooks {
   readonly onOtherCluster: (other: OtherClusterReport) => Promise<void>;
 }
 
-/** Takes the namespace and the cluster name from the rollout. Before a rollout exists, the inputs are used. */
+/**
+ * Returns the Deployment and cluster that a report is about. They come from the rollout, or from the inputs if no
+ * rollout exists yet.
+ */
 export const resolveReportTarget = (reportSubject: ReportSubject, inputTarget: ReportTarget): ReportTarget => {
   const { namespace, deployment } = resolveTargetDeployment(reportSubject, inputTarget);
   const cluster = resolveReportClusterName(reportSubject, inputTarget.cluster ?? null);
@@ -45,9 +51,9 @@ const resolveTargetDeployment = (reportSubject: ReportSubject, inputTarget: Repo
 };
 
 /**
- * A report belongs on the pull request and commit of the run that started the rollout. A sweep or a takeover may be
- * running for a different commit. Returns null if the rollout started in another repository, which this run's token
- * cannot write to.
+ * Returns the context with the commit and pull request of the run that started the rollout. The current run may be for
+ * another commit, for example with `command: sweep`. Returns null if the rollout started in another repository, which
+ * this run's token cannot write to.
  */
 export const findRunContextForReport = (reportSubject: ReportSubject, context: RunContext): RunContext | null => {
   const run = findReportedRollout(reportSubject)?.plan.run;

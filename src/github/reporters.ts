@@ -86,8 +86,8 @@ export interface ReportSettings {
   readonly commitStatus: ReportMode;
   readonly podLogs: Spec['podLogs'];
   /**
-   * True if the run is a control command instead of a release. The command's own result must not overwrite the
-   * rollout's report on the pull request and the commit.
+   * True if the run executes a command such as `pause` or `abort` instead of a release. The command's own result must
+   * not overwrite the rollout's pull request comment and commit status.
    */
   readonly steers?: boolean;
 }
@@ -148,8 +148,8 @@ export const buildGitHubReporters = (options: ReporterOptions): Reporters => {
 };
 
 /**
- * A release of several clusters or services gets one combined report, instead of a comment and a commit status for
- * each.
+ * Selects the reporters for the pull request comment and the commit status. A release to several clusters or of several
+ * services gets one shared comment and an overall status, unless commit statuses are disabled.
  */
 const combineCommentAndStatusReporters = (
   options: ReporterOptions & { readonly client: GitHubClient },

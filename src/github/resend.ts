@@ -55,7 +55,10 @@ export const resendUnsentReports = async (unsent: UnsentReports, options: Resend
   );
 };
 
-/** Sends the reports once, and removes the sent replies from the list. Returns null if nothing failed. */
+/**
+ * Makes one attempt to send the unsent reports to GitHub, and removes the sent replies from `replies`. Returns null if
+ * nothing failed.
+ */
 const trySendReports = async (
   { at, settings, clusterMarks, ended, conclusion }: UnsentReports,
   replies: Parameters<GitHubClient['call']>[],
@@ -115,8 +118,8 @@ const withoutSupersededWrites = (client: GitHubClient, reportedAt: Ms): GitHubCl
     const latest = asArray(current.ok ? getJsonField(current.value, 'statuses') : []).find(
       (status) => getJsonString(status, 'context') === context,
     );
-    // A newer commit status is normally kept. The exception is that a final status replaces a newer `pending` one,
-    // which may only be an old report that another post step has resent.
+    // A newer commit status is kept, unless it is `pending` and the resent one is final. That `pending` status may only
+    // be an old report that another post step has resent.
     if (
       isNewerThanReport(latest, 'created_at') &&
       (state === 'pending' || getJsonString(latest, 'state') !== 'pending')

@@ -4,8 +4,8 @@ import type { Ms } from '../util/units.ts';
 import type { GitHubClient } from './client.ts';
 
 /**
- * The longest wait for a GitHub rate limit while a command is being authorised. It is long enough for the secondary
- * rate limit. For a user who wrote `/canary abort`, a prompt refusal is better than a longer wait.
+ * The longest wait for a GitHub rate limit while a command is being authorised. It outlasts GitHub's secondary rate
+ * limit. A longer wait is not attempted, because a user who wrote `/canary abort` needs a prompt answer.
  */
 const MAX_RATE_LIMIT_WAIT_MS: Ms = 90_000;
 

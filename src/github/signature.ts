@@ -2,9 +2,9 @@ import { computeShortHash } from '../kube/objects/fencing-tokens.ts';
 import type { RunContext } from './context.ts';
 
 /**
- * A hidden line in a pull request comment that identifies the cluster and the run that wrote it. Without it, two
- * unnamed clusters with the same Deployment would edit the same comment, and overwrite each other's result. The line
- * holds only hashes, and is untrusted when it is read back.
+ * A hidden line in a pull request comment that identifies the cluster and the run that wrote it. Without this line, two
+ * clusters without a `cluster-name` would overwrite each other's comment about the same Deployment. The line holds only
+ * hashes, and is untrusted when it is read back.
  */
 export interface CommentSignature {
   /**
@@ -51,12 +51,11 @@ const isFromEarlierCommit = (otherSignature: CommentSignature, ownSignature: Com
   otherSignature.flow === ownSignature.flow && otherSignature.commit !== ownSignature.commit;
 
 /**
- * Selects the pull request comment that this run may edit. Returns null if the run must create a new one.
+ * Selects the pull request comment that this run may edit, or returns null if the run must create one. A run that
+ * cannot identify its cluster does not edit another run's comment about the same commit.
  *
- * A run that cannot identify its cluster does not edit another run's comment about the same commit.
- *
- * `currentComment` is the latest state of the comment that this run last wrote. If another cluster has overwritten it,
- * this run does not reuse a comment about an earlier commit, because the overwritten comment may itself look like one.
+ * `currentComment` is the comment that this run last wrote, in its latest state. If another cluster has overwritten it,
+ * comments about earlier commits are not reused, because the overwritten comment may look like one.
  */
 export const selectCommentToEdit = <Comment extends SignedComment>(
   comments: readonly Comment[],
@@ -81,7 +80,8 @@ export const selectCommentToEdit = <Comment extends SignedComment>(
 };
 
 /**
- * Finds a current comment that another cluster wrote about the same Deployment. Returns null if none can be identified.
+ * Finds a pull request comment that another cluster wrote about the same Deployment, ignoring obsolete ones about
+ * earlier commits. Returns null if there is none, or if this cluster cannot be identified.
  */
 export const findOtherClusterComment = <Comment extends SignedComment>(
   comments: readonly Comment[],

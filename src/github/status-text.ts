@@ -11,11 +11,14 @@ export const toCommitStatusDescription = (line: string): string =>
     140,
   );
 
-// Past rollouts are read back from the descriptions of commit statuses, which have no other field for the outcome.
-// Statuses written by earlier versions (f5f15e8, 8f64e29) stay on their commits, so these patterns must match their
+// The outcomes of past rollouts are parsed from the descriptions of their commit statuses. Statuses written by earlier
+// versions of this action (f5f15e8, 8f64e29) stay on their commits. The patterns below must therefore match the old
 // wording as well as that of report/headline.ts.
 
-/** Reads the outcome of a commit status in the state `failure` from its description, without the Deployment prefix. */
+/**
+ * Reads from the description of a `failure` commit status whether the release was rejected, aborted or rolled back.
+ * `text` must not include the Deployment prefix.
+ */
 export const parseFailureOutcome = (text: string): 'rejected' | 'aborted' | 'rolled-back' => {
   if (/^(?:nothing was touched|refused):/.test(text)) return 'rejected';
   return /^\S+(?: \+\d+)? aborted /.test(text) ? 'aborted' : 'rolled-back';

@@ -90,8 +90,8 @@ export const createCommitStatusReporter = (options: StatusReporterOptions): Repo
   };
   return {
     name: 'commit status',
-    // If this run ends another run's rollout, in a sweep or by replacing it, only `report` sets that rollout's final
-    // commit status. `conclude` receives the outcome of this run instead.
+    // This run may end another run's rollout, with `command: sweep` or by superseding it. That rollout's final commit
+    // status is set by `report`, because `conclude` only receives this run's own outcome.
     report: (rollout) => updateStatus(toReportSubject(rollout)),
     conclude: (outcome) => updateStatus(outcome),
   };
@@ -114,8 +114,8 @@ const createWriterPerStatus = (write: SubmitUpdate): ((statusKey: string) => Sub
 
 /**
  * Maps a run's outcome to a GitHub commit state, or to null if the run should set no commit status. The `plan` command
- * sets none because it releases nothing. A run that found the rollout lock held sets none because it would overwrite
- * the status of the lock's holder.
+ * sets none, because it releases nothing. A run that could not get the rollout lock sets none, because it would
+ * overwrite the lock holder's status.
  */
 const toCommitState = (subject: ReportSubject): CommitState | null => {
   if (subject.kind === 'running') return 'pending';
@@ -211,7 +211,9 @@ export const fetchCommitStatuses = async (
   return ok(allStatuses);
 };
 
-/** GitHub rejects a commit status whose name (`context`) has more than 255 characters. */
+/**
+ * The length to which a commit status name (`context`) is truncated. It stays below GitHub's limit of 255 characters.
+ */
 const MAX_STATUS_NAME_LENGTH = 200;
 
 /**
@@ -250,7 +252,7 @@ interface StatusNameClaim {
   readonly context: string;
   /** The cluster hash to add to the status URL. Null if the cluster has a name or cannot be identified. */
   readonly mark: string | null;
-  /** The default status name, if another cluster already uses it. Null if this cluster uses the default name. */
+  /** The default commit status name, if another cluster already uses it. Null if this cluster uses the default name. */
   readonly taken: string | null;
 }
 
@@ -267,11 +269,11 @@ export interface CommitRef {
 const INITIAL_LOOKUP_COUNT = 2;
 
 /**
- * Two unnamed clusters with the same Deployment would share one commit status, and overwrite each other's result. A run
- * that finds another cluster's hash on the status switches to a name of its own, and keeps it.
+ * Creates the function that chooses this cluster's commit status name. Two clusters without a `cluster-name` would
+ * otherwise overwrite each other's status for the same Deployment. A run that finds another cluster's hash on the
+ * status switches to a name of its own, and keeps it.
  *
- * The owner is not checked before every update, because all releases of a repository share the GitHub rate limit.
- * `isLast` is true for the run's final update.
+ * To save GitHub API requests, only the first two updates and the final one (`isLast`) check for another cluster.
  */
 const createStatusNameClaimer = (
   options: Pick<UnnamedClusterHooks, 'clusterMark'> & { readonly client: GitHubClient },
@@ -295,8 +297,8 @@ const createStatusNameClaimer = (
 };
 
 /**
- * Reading commit statuses needs no permission beyond `statuses: write`. If the read fails, the status is assumed to
- * have no other owner.
+ * True if the latest commit status with this name has another cluster's hash in its URL. Returns false if the read
+ * fails. The read needs no permission beyond `statuses: write`:
  * https://docs.github.com/en/rest/commits/statuses#get-the-combined-status-for-a-specific-reference
  */
 const isStatusOwnedByOtherCluster = async (
@@ -305,7 +307,7 @@ const isStatusOwnedByOtherCluster = async (
   context: string,
   clusterId: string,
 ): Promise<boolean> => {
-  // This endpoint returns the latest status of each name.
+  // GitHub's combined status endpoint returns the latest commit status of each name.
   const route = 'GET /repos/{owner}/{repo}/commits/{ref}/status';
   const response = await client.call(route, { owner, repo, ref: sha, per_page: 100 });
   const statuses = response.ok ? asArray(getJsonField(response.value, 'statuses')) : [];

@@ -8,8 +8,8 @@ export interface GitHubTimeLimits {
   /** The total time for which a job may be blocked without any response from GitHub. */
   readonly silenceMs: Ms;
   /**
-   * The part of `silenceMs` that a pending background request may not use up. It leaves time to try one more request,
-   * in case GitHub has recovered.
+   * The part of `silenceMs` that is reserved for one more request, in case GitHub has recovered. Requests that were
+   * already running in the background time out this much earlier.
    */
   readonly nextMs: Ms;
 }
@@ -23,11 +23,10 @@ export const GITHUB_TIME_LIMITS: GitHubTimeLimits = {
 
 /**
  * Limits how long the job waits for GitHub. During a rollout, requests run in the background and may be slow. Before
- * and after the rollout, requests block the job. Each then has a short timeout, and the total time without a response
- * is limited too. Any response resets that total.
+ * and after the rollout, requests block the job. Each then has a short timeout, and the total time since GitHub's last
+ * response is limited too.
  *
- * Authorisation checks are exempt from the short timeouts. A check that times out refuses the command, and an `abort`
- * must not be refused because GitHub is slow.
+ * Authorisation checks are exempt from the short timeouts, because an `abort` must not be refused when GitHub is slow.
  */
 export interface GitHubTimeouts {
   /** Runs `work` with the short timeouts, because the job is blocked until it finishes. */

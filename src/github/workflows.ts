@@ -17,11 +17,14 @@ type GitHubCall = GitHubClient['call'];
 const DISPATCH_ROUTE = 'POST /repos/{owner}/{repo}/actions/workflows/{workflow_id}/dispatches';
 
 /**
- * Starts a workflow with the inputs that its file declares. The file is read before each dispatch, which does not count
- * against the rate limit while it is unchanged. If GitHub rejects an unknown parameter, it is omitted from then on:
- * - `return_run_details`, which returns the run's id, on Enterprise Server up to 3.19: `"return_run_details" is not a
+ * Creates the function that starts a workflow with the inputs that its file declares. The file is read before each
+ * dispatch, which does not count against the rate limit while the file is unchanged. A parameter that GitHub rejects as
+ * unknown is omitted from then on.
+ *
+ * Enterprise Server up to 3.19 rejects `return_run_details`, which returns the run's id: `"return_run_details" is not a
  * permitted key.` (benc-uk/workflow-dispatch#86). github/rest-api-description lists it for github.com since 2026-02.
- * - Inputs of a workflow whose file cannot be read: `Unexpected inputs provided: ["weight"]`
+ *
+ * If the workflow's file cannot be read, GitHub may reject undeclared inputs: `Unexpected inputs provided: ["weight"]`
  * (Codex-/return-dispatch#188).
  */
 const createWorkflowDispatcher = (
@@ -119,8 +122,8 @@ export const createWorkflowsClient = (options: WorkflowsOptions): Workflows => {
   const { fetchDeclaredInputs, ...finder } = createWorkflowFinder(options);
   const dispatch = createWorkflowDispatcher(call, fetchDeclaredInputs);
   /**
-   * Maps each workflow file to the check id of this job's last dispatch, if GitHub confirmed that dispatch. A check
-   * with a different id has not been dispatched yet, so there is no need to search for its run.
+   * Maps each workflow file to the `check-id` input of this job's last dispatch that GitHub confirmed. A request with a
+   * different id has not been dispatched yet, so there is no need to search for its run.
    */
   const lastConfirmedIds = new Map<string, string>();
 
@@ -129,8 +132,8 @@ export const createWorkflowsClient = (options: WorkflowsOptions): Workflows => {
     needsRunName: isGitHubEnterpriseServer(apiUrl),
     poll: pollRun,
     start: async (request) => {
-      // Unless the check is known to be new, GitHub is searched for its run first. The workflow may already be running,
-      // if the response to an earlier dispatch was lost or the runner that sent it died.
+      // Search for an existing workflow run first, unless this request is known to be new. A run may exist if the
+      // response to an earlier dispatch was lost, or if the runner that sent it died.
       const isNew = (lastConfirmedIds.get(request.file) ?? request.id) !== request.id;
       lastConfirmedIds.delete(request.file);
       const lookup = isNew ? null : await findRunByCheckId(request);
@@ -211,8 +214,8 @@ const createWorkflowFinder = ({ client, repository, ref, parse }: WorkflowFinder
   };
 
   /**
-   * Builds the result for a workflow that could not be fetched, where `problem` is the error of that request. If the
-   * token can read neither files nor workflows, the result is `unknown` instead of `missing`.
+   * Builds the lookup result for a workflow that could not be fetched. It is `missing`, with the names of the workflow
+   * files that do exist. It is `unknown` if the workflows folder cannot be listed and `problem` is not a 404.
    */
   const explainMissingWorkflow = async (branch: string, problem: GitHubProblem): Promise<WorkflowLookupResult> => {
     const listing = await fetchContents(WORKFLOWS_FOLDER, branch);
@@ -239,9 +242,9 @@ const createWorkflowFinder = ({ client, repository, ref, parse }: WorkflowFinder
       if (branch === null) return { kind: 'unknown', why: 'it has no default branch', ref };
       const isDisabled = workflow.ok && (getJsonString(workflow.value, 'state') ?? '').startsWith('disabled');
       const defaultBranchText = await fetchWorkflowText(file, branch);
-      // "This event will only trigger a workflow run if the workflow file exists on the default branch"
-      // (github/docs@22c2c79, branch-requirement.md). If the token cannot read files, only the workflows API shows
-      // whether it exists.
+      // GitHub only dispatches a workflow whose file is on the default branch (github/docs@22c2c79,
+      // branch-requirement.md). If the token cannot read files, only the workflows API shows whether the workflow
+      // exists.
       if (!defaultBranchText.ok) {
         const isFileMissing = defaultBranchText.problem.kind === 'not-found';
         if (isFileMissing && !workflow.ok) return explainMissingWorkflow(branch, workflow.problem);

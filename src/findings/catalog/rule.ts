@@ -9,8 +9,8 @@ export type Severity = 'error' | 'warning' | 'note';
  */
 export interface FindingDefinition {
   /**
-   * The highest severity that the rule reports. An error rule may report a warning instead if the mistake is not
-   * certain.
+   * The rule's default severity, which a finding may override. For example, an error rule may report a warning if the
+   * mistake is not certain.
    */
   readonly severity: Severity;
   /** The `reason-code` output when this rule rejects a release. */

@@ -39,13 +39,16 @@ export interface ReleaseGroup {
    */
   buildMarker(sha: string): string;
   /**
-   * Renders the combined report from the commit statuses. A cluster or service with a status gets a row even if it is
-   * not listed, so that an incomplete list cannot hide a rollback.
+   * Renders the report of all clusters or services from their commit statuses. One that has a status gets a row even if
+   * the `clusters` or `services` input omits it. An incomplete list therefore cannot hide a rollback.
    */
   render(sha: string, statuses: readonly CommitStatus[]): CombinedReport;
 }
 
-/** The cluster name in the combined commit status. No real cluster can have this name. */
+/**
+ * The placeholder for the cluster name in the commit status that summarises all clusters. It is not a valid cluster
+ * name, so it cannot collide with one.
+ */
 export const ALL_CLUSTERS = 'all clusters';
 
 /** True if a commit status name or a comment body belongs to the combined report of several clusters or services. */
@@ -102,8 +105,8 @@ const createClustersGroup = (member: ReleaseGroupMember, waves: NonNullable<RunI
 });
 
 /**
- * Creates the group for several Deployments in one cluster that share a pull request comment. The comment's rows are
- * sorted by name, so that all jobs render the same text even if their `services` lists differ in order.
+ * Creates the group of several Deployments in one cluster that share a pull request comment. Rows are sorted by name,
+ * so that all jobs render the same text regardless of the order of their `services` lists.
  */
 const createServicesGroup = ({ cluster, ...member }: ReleaseGroupMember, services: readonly string[]): ReleaseGroup => {
   const listedMembers = services.map((name): ReleaseGroupMember => {
@@ -143,7 +146,10 @@ export interface ReleaseGroupLists {
   readonly services?: RunInfo['services'] | undefined;
 }
 
-/** Returns null if neither `clusters` nor `services` is set, so that the release has its own report. */
+/**
+ * Creates the group of releases that share a pull request comment. Returns null if neither `clusters` nor `services` is
+ * set, because the release then has its own comment.
+ */
 export const createReleaseGroup = (
   member: ReleaseGroupMember,
   { clusters, services }: ReleaseGroupLists,

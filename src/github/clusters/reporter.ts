@@ -87,7 +87,10 @@ export interface CombinedReporterOptions extends Omit<WriterOptions, 'onCommente
 
 export interface CombinedReporter extends Reporter {
   url(): string | null;
-  /** Wraps a reporter so that it handles only the releases that are not part of the combined report. */
+  /**
+   * Wraps a reporter so that it skips the releases that appear in the pull request comment shared by several clusters
+   * or services.
+   */
   unlessShared(reporter: Reporter): Reporter;
 }
 
@@ -100,9 +103,8 @@ interface GroupMembership {
 }
 
 /**
- * Finds the group of clusters or services with which a release shares a pull request comment, or returns null if there
- * is none. The group comes from the `clusters` and `services` saved in the rollout's plan, or from this run's inputs if
- * there is no rollout yet.
+ * Finds the group of clusters or services with which a release shares a pull request comment, or returns null. The
+ * `clusters` and `services` lists come from the saved rollout, or from this run's inputs if there is no rollout.
  */
 const findGroupMembership = (subject: ReportSubject, options: CombinedReporterOptions): GroupMembership | null => {
   const { namespace, deployment, cluster } = resolveReportTarget(subject, options.target);
@@ -168,8 +170,8 @@ export const createCombinedReporter = (options: CombinedReporterOptions): Combin
       updateRow(toReportSubject(rollout), async () => options.own?.report(rollout, journal)),
     conclude: async (outcome, ...rest) => {
       if (options.isNews(outcome)) updateRow(outcome, async () => options.own?.conclude(outcome, ...rest));
-      // Waits until every row of the shared comment has been written. That includes the rows of other rollouts that
-      // this run ended in a sweep, or replaced with this release.
+      // Waits until this run has written all of its rows in the shared comment. A run also writes rows for other
+      // rollouts that it ended with `sweep` or superseded.
       await Promise.all([...rows.values()].map(({ writer }) => writer.waitUntilIdle()));
     },
     url: () => url,
@@ -231,7 +233,7 @@ interface WriterOptions {
 
 interface RowUpdate {
   readonly statusUpdate: StatusUpdate;
-  /** True if the rollout has ended, or this run has stopped driving it. */
+  /** True if the rollout has ended, or this workflow run no longer controls it. */
   readonly isLast: boolean;
   /**
    * Writes a separate pull request comment for this cluster, so that the outcome is still reported if its row in the
@@ -266,7 +268,10 @@ const createGroupCommentWriter = (
 const STALE_REPORT_WARNING =
   'The combined report may be out of date, because other jobs kept updating while this job wrote it. The commit status of each job is current.';
 
-/** Creates the writer for one row of the combined report on one commit. */
+/**
+ * Creates the function that updates one cluster's or service's commit status, and its row in the shared pull request
+ * comment.
+ */
 const createRowWriter = (
   options: WriterOptions,
   place: RunContext,
@@ -360,9 +365,8 @@ const MAX_RENDER_ROUNDS = 10;
  * jobs kept changing their rows.
  *
  * GitHub has no conditional write for comments, so concurrent jobs could overwrite each other's rows. Each job
- * therefore stores its row in its own commit status, and renders the comment and the combined status from all of them.
- * After writing, it reads the statuses again and repeats if they changed, so the last writer always shows the newest
- * rows.
+ * therefore stores its row in its own commit status, and renders the comment from all statuses. It then reads the
+ * statuses again and repeats if they changed, so the last writer shows the newest rows.
  */
 const publishRowAndCombinedReport = async (
   target: GroupReportTarget,

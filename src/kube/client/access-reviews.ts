@@ -4,7 +4,7 @@ import type { AccessReviewRequest, CallResult } from '../../ports/cluster.ts';
 import { isRecord } from '../../util/shape.ts';
 import type { RequestJson } from './responses.ts';
 
-/** Access reviews are batched to be fast without being throttled by a small API server. */
+/** The number of SelfSubjectAccessReviews that are sent in parallel. More could get throttled by a small API server. */
 const MAX_PARALLEL_ACCESS_REVIEWS = 8;
 
 /**

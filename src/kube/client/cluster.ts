@@ -32,7 +32,7 @@ import type { ApiCall } from './transport.ts';
 import { buildGetCall } from './transport.ts';
 import { watchObjects } from './watch.ts';
 
-// Implements the `Cluster` port with HTTP requests to the Kubernetes API server.
+// Implements the `Cluster` interface with HTTP requests to the Kubernetes API server.
 
 const PAGE_SIZE = 500;
 const FIELD_MANAGER = 'canary-rollout';
@@ -130,8 +130,8 @@ const sendJsonRequest = async (sender: ApiSender, call: ApiCall, signal: AbortSi
 };
 
 /**
- * Converts an API response to a Kubernetes object, and fills in `kind` and `apiVersion`, which list items lack. A
- * delete may return a Status instead of the object, and the result's name is then empty.
+ * Converts an API response to a Kubernetes object, and fills in a missing `kind` and `apiVersion`. A delete may return
+ * a Status instead of the object, and the result's name is then empty.
  */
 const toKubeObjectResult = (
   result: CallResult<Readonly<Record<string, unknown>>>,
@@ -237,8 +237,8 @@ const buildDeleteOptions = (body: Json, dryRun: boolean): Json => ({
 });
 
 /**
- * Returns the response of the Service or pod, whatever its HTTP status. A 401 or a Status object comes from the API
- * server itself, and is returned as an error.
+ * Sends a request to a Service or pod through the API server's proxy, and returns the response with any HTTP status. A
+ * 401 or a Status object is attributed to the API server itself, and is returned as an error.
  */
 const fetchThroughApiProxy = async (
   sender: ApiSender,

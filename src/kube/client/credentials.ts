@@ -39,8 +39,8 @@ export class CredentialError extends Error {
  * Creates a function that returns the current credential from a token file or an exec plugin. @kubernetes/client-node
  * does not read token files, and reruns a plugin only after its credential has expired.
  *
- * Renewal starts a minute before expiry, and the old credential is used meanwhile. Requests therefore do not wait for a
- * plugin, and a failed renewal is harmless while the old credential is valid. `now` returns epoch milliseconds.
+ * A plugin's credential is renewed in the background a minute before expiry. Requests use the old credential while it
+ * is valid, so they neither wait for the plugin nor fail with it. `now` returns epoch milliseconds.
  */
 export const createCredentialReader = (
   source: RenewableCredential,
@@ -119,9 +119,10 @@ const readFileTextOrEmpty = (path: string): string => {
 type ExecPlugin = RenewableCredential & { readonly kind: 'exec' };
 
 /**
- * Builds an exec plugin's environment. `KUBERNETES_EXEC_INFO` overrides any variable of that name, and includes the
- * cluster only if the plugin requests it (client-go v0.36.3, plugin/pkg/client/auth/exec/exec.go,
- * `refreshCredsLocked`). The format is specified in
+ * Builds an exec plugin's environment. As in client-go, `KUBERNETES_EXEC_INFO` overrides any variable of that name, and
+ * includes the cluster only if the plugin requests it.
+ *
+ * Sources: `refreshCredsLocked` in client-go v0.36.3, plugin/pkg/client/auth/exec/exec.go, and
  * https://kubernetes.io/docs/reference/access-authn-authz/authentication/#input-and-output-formats
  */
 const buildPluginEnvironment = (

@@ -1,5 +1,5 @@
-// Wraps the cluster client so that every delete is logged and has a UID precondition. The precondition prevents
-// deleting a newer object with the same name.
+// Wraps the cluster client so that it logs each delete, and refuses a delete without a UID precondition. The
+// precondition prevents deleting a newer object with the same name. Dry runs are exempt.
 import type { Cluster } from '../../ports/cluster.ts';
 import { asRecord, asString } from '../../util/shape.ts';
 import { formatObjectRef } from '../objects/objects.ts';

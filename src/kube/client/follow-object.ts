@@ -4,8 +4,8 @@ import type { Ms } from '../../util/units.ts';
 import { createListRef, type KubeObject, type ObjectRef } from '../objects/objects.ts';
 
 /**
- * The poll interval if a watch is unavailable, which makes 15 requests a minute. A rollout may send 60 API requests a
- * minute during a step, and its other requests leave room for these 15.
+ * The poll interval if a watch is unavailable. Its 15 requests a minute fit into a rollout's budget of 60 API requests
+ * a minute during a step.
  */
 const POLL_INTERVAL_MS: Ms = 4_000;
 /** After a watch fails, the object is polled for this long before a watch is tried again. */
@@ -17,8 +17,8 @@ const WATCH_RETRY_MS: Ms = 60_000;
 const FIRST_EVENT_TIMEOUT_MS: Ms = 1_000;
 /**
  * A watch connection can die unnoticed. After this long without an event, the object is read to check for missed
- * changes. A running rollout saves its state more often than this, so a healthy watch on the state ConfigMap is not
- * idle for so long.
+ * changes. A running rollout updates its state ConfigMap more often, so a healthy watch on that ConfigMap does not time
+ * out.
  */
 const WATCH_IDLE_TIMEOUT_MS: Ms = 12_000;
 /**

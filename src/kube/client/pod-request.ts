@@ -1,4 +1,4 @@
-// Sends a generated request to a pod through the API server's proxy.
+// Sends a synthetic HTTP request to a pod through the API server's proxy.
 import type { IncomingMessage } from 'node:http';
 import type { Cluster } from '../../ports/cluster.ts';
 import { getErrorMessage } from '../../util/format.ts';
@@ -9,7 +9,9 @@ import type { ApiSender, ClusterOptions } from './sender.ts';
 import type { ApiCall } from './transport.ts';
 import { isConnectionReset, openApiResponseStream } from './transport.ts';
 
-/** Reading stops at this size, so that the rest of a large response does not pass through the API server. */
+/**
+ * A pod's response is read only up to this size, so that the rest of a large body does not pass through the API server.
+ */
 const MAX_BODY_BYTES = 1024 * 1024;
 /** Only the start of a response is kept, which is enough to parse a Status object. */
 const BODY_PREFIX_BYTES = 4_096;
@@ -19,7 +21,7 @@ const BODY_PREFIX_BYTES = 4_096;
  */
 const POD_UNREACHABLE_MESSAGE = 'error trying to reach service';
 
-/** Returns null if the connection breaks while the body is being read. */
+/** Reads a response body, and returns its size and its beginning. Returns null if the connection breaks first. */
 const readBodySizeAndPrefix = async (response: IncomingMessage): Promise<{ bytes: number; start: string } | null> => {
   const prefixChunks: Buffer[] = [];
   let bytes = 0;
@@ -60,9 +62,11 @@ export const createPodRequester =
       return toCallProblem(call, { status, body: responseBody.start, retryAfterMs: retryDelayMs }, redact);
     } catch (error) {
       // A connection reset counts as a failure of the pod. The API server buffers a response with Content-Length for
-      // 200ms, and closes the connection without headers if the pod disconnects meanwhile (k8s.io/apimachinery v0.36.1,
-      // pkg/util/proxy/upgradeaware.go, `defaultFlushInterval`). An API server outage causes resets too, but it does
-      // not single out the canary: it affects stable as well, and listing the pods then also fails.
+      // 200ms, and closes the connection if the pod disconnects meanwhile. Source: k8s.io/apimachinery v0.36.1,
+      // pkg/util/proxy/upgradeaware.go, `defaultFlushInterval`.
+      //
+      // An API server outage causes resets too. That does not count against the canary alone, because it also affects
+      // stable and makes listing the pods fail.
       if (isConnectionReset(error)) return { kind: 'ok', value: null };
       return { kind: 'unreachable', message: redact(`${loaded.server}: ${getErrorMessage(error)}`) };
     }

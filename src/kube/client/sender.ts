@@ -26,8 +26,8 @@ const INITIAL_BACKOFF_MS = 200;
  */
 const MAX_RETRY_AFTER_MS = 2_000;
 /**
- * Another process may write new credentials to the kubeconfig file before the old ones expire. Starting this long
- * before the expiry, the file is therefore reloaded once every `RELOAD_INTERVAL_MS`.
+ * This long before its credentials expire, the kubeconfig starts to be reloaded every `RELOAD_INTERVAL_MS`, because
+ * another process may have written new credentials to it.
  */
 const RELOAD_EARLY_MS = 60_000;
 const RELOAD_INTERVAL_MS = 30_000;
@@ -106,8 +106,8 @@ export const createApiSender = (options: ClusterOptions): Result<ApiSender, Kube
 };
 
 /**
- * Loads the kubeconfig, and prepares its credentials for API requests. The resulting session has an expiry time only
- * with a static token or client certificate, because an exec plugin or a token file keeps supplying new credentials.
+ * Loads the kubeconfig, and prepares its credentials for API requests. The session has an expiry time only with a
+ * static token or client certificate. An exec plugin or a token file keeps supplying new credentials.
  */
 const createApiSession = (options: ClusterOptions, mayPrompt = false): Result<ApiSession, KubeconfigProblem> => {
   const result = loadKubeconfig(options);
@@ -146,7 +146,10 @@ const getStaticCredentialExpiry = ({ config, renewableCredential }: LoadedKubeco
   return user?.certData ? readCertificateExpiry(Buffer.from(user.certData, 'base64')) : null;
 };
 
-/** The API server reports only "Unauthorized", so the expiry time is taken from the credential itself. */
+/**
+ * Describes when the kubeconfig's credentials expired, or returns null if they are not known to have expired. The API
+ * server itself reports only "Unauthorized".
+ */
 const describeExpiredCredentials = ({ expiresAt }: ApiSession): string | null => {
   const expiry = new Date(expiresAt ?? Number.NaN);
   return expiry.getTime() <= Date.now()

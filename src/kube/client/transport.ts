@@ -8,8 +8,8 @@ import type { LoadedKubeconfig } from '../kubeconfig/load.ts';
 import { CredentialError } from './credentials.ts';
 
 /**
- * The size limit for an API response, which no realistic response reaches. A list page of 500 objects of 1 MiB each
- * would exceed it, but does not occur in practice.
+ * The size limit for an API response. Only an unrealistic response exceeds it, such as a list page of 500 objects of 1
+ * MiB each.
  */
 const MAX_BODY_BYTES = 64 * 1024 * 1024;
 /**
@@ -136,10 +136,9 @@ const buildRequestOptions = async (
 };
 
 /**
- * Enables keep-alive and updates the client certificate on the HTTP agent. @kubernetes/client-node creates one agent
- * per configuration. That agent closes each connection after a request, and keeps its first certificate even if a
- * plugin renews it. Node pools connections separately for each certificate, so a renewed certificate gets new
- * connections.
+ * Enables keep-alive and updates the client certificate on the HTTP agent of @kubernetes/client-node. By default that
+ * agent closes each connection after a request, and keeps its first certificate even if a plugin renews it. Node pools
+ * connections separately for each certificate, so a renewed certificate gets new connections.
  */
 const configureHttpAgent = (agent: Agent, { cert, key }: RequestOptions): void => {
   Object.assign(agent, { keepAlive: true });

@@ -40,7 +40,7 @@ export async function* watchObjects(
   }
 }
 
-/** If the caller stops iterating over the lines, the connection is closed. */
+/** Yields the non-empty lines of a streamed response. If the caller stops iterating, the connection is closed. */
 async function* readResponseLines(response: IncomingMessage): AsyncGenerator<string> {
   let partialLine = '';
   response.setEncoding('utf8');

@@ -101,7 +101,8 @@ export const selectKubeconfigContext = (
 };
 
 /**
- * Merged kubeconfigs often have duplicate names, because kubeadm and k3s give every cluster the same names:
+ * Warns if the selected cluster or user has the same name as a different kubeconfig entry. That is common in merged
+ * kubeconfigs, because kubeadm and k3s give every cluster the same names:
  * https://github.com/kubernetes/kubectl/issues/795
  */
 const checkDuplicateEntryName = (
@@ -128,8 +129,8 @@ const hasOnlyUnnamedEntries = ({ clusters, contexts }: KubeconfigDocument): bool
   contexts.length === 0 && findEntryByName(clusters, '') !== undefined;
 
 /**
- * Returns the name of the kubeconfig's only context, provided that there is also only one cluster. Such a context is
- * unambiguous, so it can be used without `current-context`, although kubectl would require selecting it.
+ * Returns the name of the kubeconfig's only context, or null if there are several contexts or clusters. The only
+ * context is unambiguous, so it can be used without `current-context`, although kubectl does not allow that.
  */
 export const findSoleContextName = ({ clusters, contexts }: KubeconfigDocument): string | null => {
   const [firstContext, ...others] = contexts;
@@ -152,14 +153,14 @@ const createUndefinedEntryError = (where: string, entryType: string, name: strin
   );
 
 /**
- * Returns the name in quotes after a space. Returns an empty string for an unusual name, which could be part of a
- * secret.
+ * Returns a kubeconfig entry's name in quotes, with a leading space. Returns an empty string for an unusual name, which
+ * could be part of a secret.
  */
 export const quoteNameIfPrintable = (name: string): string => (PRINTABLE_NAME.test(name) ? ` "${name}"` : '');
 
 /**
- * Hides all context names if any entry looks malformed, because in a mangled kubeconfig a name could be part of a
- * secret.
+ * Lists a kubeconfig's context names for an error message. All names are hidden if any entry looks malformed, because a
+ * name in a mangled kubeconfig could be part of a secret.
  */
 const formatContextNames = ({ contexts }: KubeconfigDocument): string => {
   const names = contexts.map((entry) => asKubeconfigString(entry['name']));

@@ -18,7 +18,9 @@ const SECRET_VARIABLE = /SECRET|TOKEN|PASS|KEY(?!CLOAK)|CREDENTIAL|AUTH(?!ORITY|
 const FILE_VARIABLE = /_(?:FILE|PATH|DIR)$/i;
 /** Matches flags such as `--token-cache-dir` and `--client-secret-file`, whose values are not secrets. */
 const HARMLESS_ARGUMENT = /cache|file|path|dir|type|url/i;
-/** Matches the fields of an `auth-provider` that identify the issuer, not the user. */
+/**
+ * Matches the `auth-provider` fields that hold settings instead of secrets, such as the issuer URL and the client id.
+ */
 const NON_SECRET_PROVIDER_KEYS =
   /^(?:client-id|idp-issuer-url|idp-certificate-authority.*|(?:extra-)?scopes|expir.*|apiserver-id|tenant-id|environment|config-mode|cmd-.*|.*-key)$/;
 

@@ -37,12 +37,12 @@ export const asKubeconfigString = (value: unknown): string =>
   typeof value === 'number' || typeof value === 'string' ? String(value) : '';
 
 /**
- * Parses one kubeconfig file, or inline kubeconfig content. It may be incomplete, because only the merged result has to
- * be complete. Like client-go v0.36.3 (tools/clientcmd/loader.go, `Load`), it uses the first YAML document and the last
- * of two duplicate keys.
- *
- * `directory` is the file's directory, or null for inline content. Errors give only a position, because the parser's
+ * Parses one kubeconfig file, or inline kubeconfig content, which may be incomplete until it is merged with others.
+ * `directory` is the file's directory, or null for inline content. Errors give only a line number, because the parser's
  * messages quote the text.
+ *
+ * As in client-go v0.36.3 (tools/clientcmd/loader.go, `Load`), the first YAML document and the last of two duplicate
+ * keys are used.
  */
 export const readKubeconfigDocument = (
   text: string,
@@ -101,8 +101,9 @@ const formatErrorLineHint = (line: number, text: string): string =>
   ` (line ${line})${line < text.trimEnd().split('\n').length ? '' : '. The error is on the last line, so the content may be truncated'}`;
 
 /**
- * If two files define the same name, the first file's entry is used whole. The first `current-context` that is set also
- * wins (client-go v0.36.3, tools/clientcmd/loader.go, `ClientConfigLoadingRules.Load`).
+ * Merges kubeconfig files. If two files define the same name, the first file's entry is used whole. The first
+ * `current-context` that is set wins too (client-go v0.36.3, tools/clientcmd/loader.go,
+ * `ClientConfigLoadingRules.Load`).
  */
 export const mergeKubeconfigDocuments = (documents: readonly KubeconfigDocument[]): KubeconfigDocument => ({
   clusters: documents.flatMap(({ clusters }) => clusters),

@@ -38,8 +38,8 @@ export interface FoundKubeconfig {
 type KubeconfigResult = Result<FoundKubeconfig, KubeconfigProblem>;
 
 /**
- * The default kubeconfig path. Unlike a kubeconfig that the workflow passes in, this file was not written for this
- * release, so its only context is never selected automatically.
+ * The default kubeconfig path. This file was not provided for the release, so its only context is not used unless
+ * `current-context` or the `context` input selects it.
  */
 export const HOME_KUBECONFIG = '~/.kube/config';
 const SERVICE_ACCOUNT_DIRECTORY = '/var/run/secrets/kubernetes.io/serviceaccount';
@@ -48,12 +48,13 @@ const NOT_FOUND_MESSAGE =
   'No kubeconfig found. Set the `kubeconfig` input or $KUBECONFIG, or run inside the cluster. Unavailable secrets are empty: environment secrets need `environment:` in the job, and workflows from forks get no secrets';
 
 /**
- * Searches for the kubeconfig in the same order as kubectl (client-go v0.36.3, tools/clientcmd/loader.go,
- * `NewDefaultClientConfigLoadingRules`, and merged_client_builder.go, `ClientConfig`).
+ * Searches for the kubeconfig in the same order as kubectl, with the in-cluster configuration of the runner's pod last.
+ * Sources: `NewDefaultClientConfigLoadingRules` in loader.go and `ClientConfig` in merged_client_builder.go (client-go
+ * v0.36.3, tools/clientcmd).
  *
- * The in-cluster configuration of the runner's pod comes last. kubectl also falls back to it if the files in
- * `$KUBECONFIG` are missing or empty. This function does not, because a step that failed to write its kubeconfig would
- * then send the release to the wrong cluster. `KUBECONFIG=/dev/null` selects the pod's cluster explicitly.
+ * Unlike kubectl, this does not fall back to the pod's cluster if the files in `$KUBECONFIG` are missing or empty. A
+ * step that failed to write its kubeconfig would otherwise send the release to the wrong cluster.
+ * `KUBECONFIG=/dev/null` selects the pod's cluster explicitly.
  */
 export const findKubeconfig = (sources: KubeconfigSources): KubeconfigResult => {
   const kubeconfigVariable = (sources.environment['KUBECONFIG'] ?? '').trim();
@@ -87,7 +88,10 @@ const formatKubeconfigNotFound = (environment: ProcessEnvironment): string => {
 /** Matches a value that is only a shell variable, such as `$NAME`. No shell expands it in a workflow input. */
 const SHELL_VARIABLE = /^\$(?:\{(\w+)\}|(\w+))$/;
 
-/** Errors never quote the input, even if it looks like a path, because it may be the secret itself in any form. */
+/**
+ * Reads the kubeconfig from a value that is either its content or a list of paths. Errors never quote the value, even
+ * if it looks like a path, because it may be a secret.
+ */
 const readKubeconfigFromValue = (input: string, origin: string, sources: KubeconfigSources): KubeconfigResult => {
   const [, bracedName, name = bracedName] = SHELL_VARIABLE.exec(input.trim()) ?? [];
   if (name !== undefined) {
@@ -168,8 +172,8 @@ const readKubeconfigFromPaths = (input: string, origin: string, sources: Kubecon
 };
 
 /**
- * Returns null if the file does not exist, which is allowed in a list of paths. Any other read error is reported
- * (client-go v0.36.3, loader.go, `Load`).
+ * Reads and parses a kubeconfig file. Returns null if the file does not exist, which is allowed in a list of paths. Any
+ * other read error is reported (client-go v0.36.3, loader.go, `Load`).
  */
 const readKubeconfigFile = (path: string, where: string): Result<KubeconfigDocument, KubeconfigProblem> | null => {
   const bytes = readFileOrErrorCode(path);

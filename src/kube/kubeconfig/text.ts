@@ -1,6 +1,6 @@
 /**
- * Shows whether the `kubeconfig` input is a path, a kubeconfig's content, or unusable. The code that masks secrets and
- * the code that loads the kubeconfig must agree on this. If either mistook content for a path, its credentials would be
+ * The `kubeconfig` input, classified as a path, as a kubeconfig's content, or as unusable. Secret masking and
+ * kubeconfig loading share this classification, because content that is mistaken for a path could have its credentials
  * printed.
  */
 export type KubeconfigText =
@@ -104,8 +104,8 @@ const decodeBackslashEscapes = (text: string): string | null => {
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '', t: '\t' };
 
 /**
- * The base64 may be wrapped at any width by newlines, spaces or escaped newlines. A trailing `%` is the shell's marker
- * for a missing final newline.
+ * Decodes a base64 kubeconfig, or returns null if the text is not one. Newlines, spaces and escaped newlines are
+ * ignored. So is a trailing `%`, which a shell prints to mark a missing final newline.
  */
 const decodeBase64Kubeconfig = (text: string): string | null => {
   const compact = text.replaceAll(/\\[nr]|\s/g, '').replace(/%$/, '');

@@ -56,8 +56,8 @@ const foldBlockScalarLines = (lines: readonly string[]): string => {
 };
 
 /**
- * `offset` is the position of the `|` or `>`. `parentIndent` is the column of the enclosing map or list, or -1 at the
- * top level.
+ * Reads the YAML block scalar whose `|` or `>` is at `offset`. `parentIndent` is the column of the enclosing map or
+ * list, or -1 at the top level.
  */
 export const readBlockScalar = (text: string, offset: number, parentIndent: number): BlockScalar => {
   const pattern = new RegExp(BLOCK_SCALAR_HEADER);

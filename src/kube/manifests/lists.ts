@@ -21,8 +21,8 @@ const withKindFromList = (item: unknown, listKind: string, apiVersion: unknown):
 };
 
 /**
- * Any kind with `items` is treated as a list. kubectl rejects nested lists, but their meaning is unambiguous, so they
- * are flattened.
+ * Flattens a Kubernetes List into its objects. Any kind with `items` counts as a list. kubectl rejects nested lists,
+ * but their meaning is unambiguous, so they are flattened too.
  */
 const flattenKubernetesLists = (content: unknown, path: DocumentPath): readonly ListedObject[] => {
   const { apiVersion, kind, items } = asRecord(content);
@@ -35,6 +35,6 @@ const flattenKubernetesLists = (content: unknown, path: DocumentPath): readonly 
   );
 };
 
-/** An empty document has no objects. */
+/** Lists the Kubernetes objects in a manifest document. An empty document has none. */
 export const listDocumentObjects = (document: unknown): readonly ListedObject[] =>
   document === null ? [] : flattenKubernetesLists(document, []);

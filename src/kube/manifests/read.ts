@@ -1,5 +1,6 @@
-// This is the only reader of Kubernetes manifests. It serves `manifest`, `apply`, charts, Job files and `migrate`. The
-// `manifests` end-to-end suite compares it with kubectl, and docs/reference/manifest-format.md states the rules.
+// Parses Kubernetes manifests for the `manifest` and `apply` inputs, Helm charts, Job files and `command: migrate`. The
+// `manifests` end-to-end suite compares the results with kubectl's, and docs/reference/manifest-format.md states the
+// rules.
 import { isMap, isScalar, isSeq, type ParsedNode } from 'yaml';
 import { type Json, ok, problem, type Result } from '../../util/units.ts';
 import { estimateMaxAliasExpansion } from './alias-bound.ts';
@@ -13,8 +14,8 @@ import { type AliasBudget, convertDocumentToJson, type DuplicateKey } from './va
 export const MAX_MANIFEST_MIB = 64;
 export const MAX_MANIFEST_BYTES = MAX_MANIFEST_MIB * 1024 * 1024;
 /**
- * YAML aliases may expand a document that is parsed on its own by at most this many bytes. That is the size of the
- * largest request that the API server accepts.
+ * The most bytes that YAML aliases may add to a document in `readSingleDocument`. It equals the size of the largest
+ * request that the API server accepts.
  */
 const MAX_ALIAS_BYTES_PER_DOCUMENT = 3 * 1024 * 1024;
 
@@ -46,18 +47,24 @@ export interface ManifestParseError extends Location {
 export interface ReadOptions {
   /** The maximum size of the manifest after its YAML aliases are expanded. */
   readonly maxBytes?: number;
-  /** The JSON that kubectl or Helm produced for documents that this parser rejects, keyed by the document's text. */
+  /**
+   * The JSON that kubectl or Helm produced for documents that the built-in YAML parser rejects, keyed by the document's
+   * text.
+   */
   readonly conversions?: Conversions | undefined;
   /**
-   * If true, integers beyond 2^53 are rounded instead of rejected. Use it for manifests that Helm applies itself: the
-   * cluster then gets the exact value from Helm, not the rounded one.
+   * If true, integers beyond 2^53 are rounded instead of rejected. That is safe for manifests that Helm applies itself,
+   * because the cluster gets the exact value from Helm.
    */
   readonly mayRound?: boolean;
 }
 
 export type Conversions = ReadonlyMap<string, string>;
 
-/** Looks up the kubectl or Helm conversions for a file's text. It is called only for files that this parser rejects. */
+/**
+ * Returns the JSON that kubectl or Helm produced for the documents of a manifest file. It is called only for files that
+ * the built-in YAML parser rejects.
+ */
 export type FindConversions = (text: string) => Conversions | undefined;
 
 const createOffsetLocator = ({ text, line }: DocumentText): ((offset: number) => Location) => {

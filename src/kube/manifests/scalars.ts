@@ -115,7 +115,9 @@ const formatFloatKey = (value: number): string => {
   return `${mantissa}e${exponent.charAt(0)}${exponent.slice(1).padStart(2, '0')}`;
 };
 
-/** Returns null for a key that kubectl cannot convert to JSON. */
+/**
+ * Converts a YAML map key to the string that kubectl uses in JSON. Returns null for a key that kubectl cannot convert.
+ */
 export const formatYamlKeyForJson = (key: ScalarValue): string | null => {
   if (key === null || (typeof key === 'bigint' && key > MAX_INT64)) return null;
   return typeof key === 'number' ? formatFloatKey(key) : String(key);

@@ -12,8 +12,8 @@ export interface DocumentText {
 
 const BYTE_ORDER_MARK = /^\uFEFF/;
 /**
- * Matches a `---` document separator. kubectl rejects text after `--- `, but that is valid YAML, so here it starts the
- * next document.
+ * Matches a `---` document separator. kubectl rejects text after `--- ` on the same line. That is valid YAML, so this
+ * parser takes the text as the start of the next document.
  */
 const DOCUMENT_SEPARATOR = /(?<=^|\n)---(?:[^\S\n]*(?:#[^\n]*)?\n|(?=[ \t]))/g;
 /** YAML 1.1 also treats a lone CR and the NEL character as line endings. */
@@ -65,7 +65,8 @@ const findJsonObjectEnd = (text: string, start: number): number | null => {
 };
 
 /**
- * A manifest may start with several JSON objects in a row, as `jq` prints them. The rest of the file is parsed as YAML.
+ * Splits a manifest into its documents. It may start with several JSON objects in a row, as `jq` prints them. The rest
+ * of the file is split as YAML.
  */
 export const splitManifestDocuments = (file: string): readonly DocumentText[] => {
   const text = file.replace(BYTE_ORDER_MARK, '');

@@ -54,8 +54,8 @@ export const explainCommonYamlMistake = (code: string, text: string, offset: num
 };
 
 /**
- * Merge conflicts and unrendered templates cause all kinds of syntax errors, for which the usual advice would be
- * misleading.
+ * Explains a YAML syntax error that comes from merge conflict markers or an unrendered `{{ }}` template, or returns
+ * null. The generic advice for syntax errors would be misleading in these cases.
  */
 export const explainConflictOrTemplate = (text: string, offset: number): string | null => {
   if (hasConflictMarkers(text)) return CONFLICT_MARKERS;

@@ -1,7 +1,9 @@
-// Adapts the tokens between the lexer and the parser of the `yaml` package, which follow YAML 1.2. kubectl's scanner
-// derives from libyaml and is more lenient: https://github.com/yaml/go-yaml/blob/v2.4.3/scannerc.go
-// A token is rewritten if that gives kubectl's result, and rejected if the two would silently disagree. Rewriting
-// preserves all offsets, so that nodes and errors point into the original text.
+// Rewrites the tokens between the lexer and the parser of the `yaml` package, so that it reads YAML as kubectl does.
+// The package follows YAML 1.2, while kubectl's scanner is more lenient:
+// https://github.com/yaml/go-yaml/blob/v2.4.3/scannerc.go
+//
+// A token is rejected if the two parsers would silently disagree about it. Rewriting preserves all offsets, so that
+// nodes and errors point into the original text.
 import { CST, Lexer, Parser } from 'yaml';
 import { readBlockScalar } from './block-scalar.ts';
 import { MAX_DEPTH, RefusalError, TOO_DEEP_MESSAGE } from './refusal.ts';
@@ -27,8 +29,8 @@ interface ScanState {
 }
 
 /**
- * The most values in a YAML document that may be a single `-` inside brackets, as in `[cat, -]`. Each is expensive,
- * because it needs a new lexer with a copy of the remaining text.
+ * The limit on lone `-` values inside brackets, as in `[cat, -]`, in one YAML document. Each is expensive, because it
+ * needs a new lexer with a copy of the remaining text.
  */
 const MAX_DASH_VALUES = 1_000;
 
@@ -93,8 +95,8 @@ const sendDoubleQuotedToParser = (scan: ScanState, source: string): void => {
 };
 
 /**
- * True if a `:` starts a line in a column where no enclosing YAML map has its keys. Such a colon is rejected, because
- * the `yaml` package would drop the value of the `? key` before it.
+ * True if a `:` starts a line in a column where no enclosing YAML map has its keys. That colon is rejected, because the
+ * `yaml` package would drop the value of the `? key` before it.
  */
 const isMisalignedColon = (scan: ScanState): boolean => {
   if (!scan.pendingWhitespace.includes('\n')) return false;

@@ -55,8 +55,8 @@ interface MapEntry {
 }
 
 /**
- * Each node that a YAML alias copies counts as at least this many bytes of the alias expansion budget, because it uses
- * memory however short its text is. With a 64 MiB budget, this allows about as many aliased nodes as kubectl does.
+ * The minimum cost, in bytes of the expansion budget, of each node that a YAML alias copies. A node uses memory even if
+ * its text is short. With a 64 MiB budget, this allows about as many aliased nodes as kubectl does.
  */
 const MIN_BYTES_PER_NODE = 64;
 /**

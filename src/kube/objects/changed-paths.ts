@@ -2,7 +2,7 @@ import { asArray, isRecord, toCanonicalJson } from '../../util/shape.ts';
 
 /**
  * Lists the field paths at which two values differ, such as `spec.containers[app].env[LEVEL].value`. List elements are
- * identified by name if they have one, and otherwise by index. Values are left out because they may be secrets.
+ * identified by name if all have a unique one, and otherwise by index. Values are left out because they may be secrets.
  */
 export const listChangedPaths = (before: unknown, after: unknown, path: string): readonly string[] => {
   if (toCanonicalJson(before) === toCanonicalJson(after)) return [];

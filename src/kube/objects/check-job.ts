@@ -38,9 +38,8 @@ const DEADLINE_MARGIN_SECONDS = 60;
 const GENERATED_JOB_LABEL = /^(?:batch\.kubernetes\.io\/)?(?:controller-uid|job-name)$/;
 
 /**
- * The name of a check's Job is deterministic, so a run that takes over the rollout finds the same Job. The name does
- * not start with the Deployment's name, because metric queries select pods by that prefix and would count the Job's
- * pods too.
+ * Builds the reference to the Job of a check. Its name is deterministic, so a run that takes over the rollout finds the
+ * same Job. The name does not start with the Deployment's name, because metric queries select pods by that prefix.
  */
 export const buildCheckJobRef = (
   { namespace, deployment, rolloutId }: Target,
@@ -74,7 +73,8 @@ const readReusableMetadata = ({
 };
 
 /**
- * Drops `ttlSecondsAfterFinished`, because Kubernetes could otherwise delete the Job before its result has been read.
+ * Builds the spec of a check's Job from the user's manifest. `ttlSecondsAfterFinished` is dropped, because Kubernetes
+ * could otherwise delete the Job before its result has been read.
  */
 const buildJobSpec = (
   { ttlSecondsAfterFinished: _ttl, selector: _selector, manualSelector: _manual, ...spec }: UnknownRecord,

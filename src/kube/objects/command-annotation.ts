@@ -7,8 +7,8 @@ import type { KubeObject } from './objects.ts';
  */
 export const COMMAND_ANNOTATION = 'canary-rollout.github.io/command';
 /**
- * Jobs that send a command also write two more annotations: the actor, and an id that distinguishes two identical
- * commands.
+ * A workflow job that sends a command such as `abort` also writes two more annotations. They hold the sender, and an id
+ * that distinguishes two identical commands.
  */
 export const COMMAND_BY_ANNOTATION = `${COMMAND_ANNOTATION}-by`;
 export const COMMAND_ID_ANNOTATION = `${COMMAND_ANNOTATION}-id`;
@@ -19,8 +19,8 @@ export const COMMAND_ID_ANNOTATION = `${COMMAND_ANNOTATION}-id`;
  */
 const MAX_TEXT_LENGTH = 200;
 /**
- * The text that replaces a received command in its annotation has three parts: the command, its id and its sender. Each
- * part gets `MAX_TEXT_LENGTH` characters.
+ * The longest acknowledgement that is parsed, such as `pause heard as 812-1 by octocat`. It allows `MAX_TEXT_LENGTH`
+ * characters each for the command, its id and its sender.
  */
 const MAX_ACKNOWLEDGEMENT_LENGTH = 3 * MAX_TEXT_LENGTH;
 
@@ -36,12 +36,11 @@ export const formatCommandAnnotation = ({ name, rolloutId }: Pick<RolloutCommand
   rolloutId === null ? name : `${name}@${rolloutId}`;
 
 /**
- * Formats the text that replaces a command in its annotation once a run has received it: `pause heard as 812-1 by
+ * Formats the acknowledgement that replaces a received command in its annotation, such as `pause heard as 812-1 by
  * octocat`.
  *
- * Replacing the text lets a user send the same command twice. `kubectl annotate --overwrite` sends only the difference
- * from the current value, so repeating a command that is still in the annotation would change nothing (kubectl,
- * pkg/cmd/annotate/annotate.go, RunAnnotate).
+ * Replacing the text lets a user send the same command twice. `kubectl annotate --overwrite` changes nothing if the
+ * annotation already has that value (kubectl, pkg/cmd/annotate/annotate.go, RunAnnotate).
  */
 export const formatCommandAcknowledgement = (command: Omit<RolloutCommand, 'raw'>): string =>
   `${formatCommandAnnotation(command)} heard as ${command.id}${command.by === null ? '' : ` by ${command.by}`}`;
@@ -51,7 +50,10 @@ const ACKNOWLEDGEMENT_PATTERN = /^(\S+) heard as (\S+)(?: by (.+))?$/;
 export const isCommandAcknowledged = (object: KubeObject): boolean =>
   ACKNOWLEDGEMENT_PATTERN.test(object.metadata.annotations?.[COMMAND_ANNOTATION] ?? '');
 
-/** Returns null if the object has no command annotation, or if the command is not recognised. */
+/**
+ * Reads a command such as `abort` from the state ConfigMap's annotations. Returns null if there is none, or if it is
+ * not recognised.
+ */
 export const readCommandAnnotation = (object: KubeObject): RolloutCommand | null => {
   const {
     [COMMAND_ANNOTATION]: text = '',

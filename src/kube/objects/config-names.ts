@@ -50,7 +50,7 @@ export const listConfigNames = (podSpec: UnknownRecord): readonly ConfigName[] =
   return configs;
 };
 
-/** Returns the pod spec with each reference to a copied ConfigMap or Secret pointing at the copy. */
+/** Returns the pod spec with its references to ConfigMaps and Secrets renamed to the temporary copies in `copies`. */
 export const withReferencesToConfigCopies = (
   podSpec: UnknownRecord,
   copies: readonly (ConfigName & { readonly copy: string })[] = [],

@@ -53,7 +53,7 @@ export const COPIED_RESOURCE_KINDS: Readonly<Record<CopiedKind, ResourceKind>> =
   AzureBackendTLSPolicy: createResourceKind('alb.networking.azure.io/v1', 'BackendTLSPolicy', 'backendtlspolicies'),
 };
 
-/** The copyable kinds that configure metrics scraping for pods. */
+/** The kinds in the `copy` input that configure metrics scraping for pods. */
 export const MONITOR_KINDS: readonly CopiedKind[] = [
   'ServiceMonitor',
   'PodMonitor',
@@ -63,8 +63,8 @@ export const MONITOR_KINDS: readonly CopiedKind[] = [
 ];
 
 /**
- * Finds the copyable kind with this resource's kind and API group, ignoring the version. Returns null if the resource
- * cannot be copied.
+ * Finds the value of the `copy` input that matches this resource's kind and API group, ignoring the version. Returns
+ * null if the resource cannot be copied.
  */
 export const findCopiedKind = (resource: Pick<ResourceKind, 'apiVersion' | 'kind'>): CopiedKind | null =>
   COPIED_KINDS.find(

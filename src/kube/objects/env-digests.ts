@@ -1,5 +1,5 @@
-// A Helm chart can render a secret into a plain `env` value or a probe's header. The saved state of an application
-// release therefore stores digests instead of these values.
+// With the `helm` or `apply` input, the saved state stores hashes instead of `env` values and probe headers. A Helm
+// chart can render a secret into those fields. This prefix marks a value as hashed.
 import { asArray, asRecord, asString, isRecord, type UnknownRecord } from '../../util/shape.ts';
 import { ANNOTATION_PREFIX, computeShortHash } from './fencing-tokens.ts';
 
@@ -42,8 +42,8 @@ export const withEnvValuesHashed = (template: UnknownRecord): UnknownRecord =>
 export const hasHashedEnvValues = (value: unknown): boolean => JSON.stringify(value).includes(DIGEST_PREFIX);
 
 /**
- * Replaces the digests in a saved pod template's `env` and header values with the real values. A digest stays in place
- * unless one of `otherTemplates` contains its value.
+ * Replaces the hashes in a saved pod template's `env` and probe headers with the real values. The values are looked up
+ * in `otherTemplates`. A hash that matches none of them stays in place.
  */
 export const withEnvValuesRestored = (
   template: UnknownRecord,

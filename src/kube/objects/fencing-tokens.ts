@@ -2,21 +2,22 @@ import { createHash } from 'node:crypto';
 import type { KubeObject } from './objects.ts';
 
 /**
- * The two fencing tokens that a rollout writes on the objects it changes. Their keys end in a hash of
- * namespace/deployment, so that two rollouts can share a route.
+ * The two ownership markers (fencing tokens) that a rollout writes on the objects it changes. Patches test them, so
+ * that an outdated run cannot write. Their keys end in a hash of namespace/deployment, so that two rollouts can share a
+ * route.
  *
- * On a Deployment the tokens are labels instead of annotations. The Deployment controller would copy annotations to
- * ReplicaSets, from which `kubectl rollout undo` would later restore the stale tokens.
+ * The markers are annotations, except on a Deployment, where they are labels. A Deployment's annotations are copied to
+ * its ReplicaSets, and `kubectl rollout undo` would later restore stale markers from there.
  */
 export interface FencingGuard {
   /**
-   * The fencing token of the run that holds the lock, which changes with every takeover. Patches that advance the
-   * rollout test it, so they fail if they come from a run that has lost the lock.
+   * The marker that identifies the run that holds the rollout's lock. Patches that advance the rollout test it, so they
+   * fail once another run has taken over.
    */
   readonly holder: FencingToken;
   /**
-   * The fencing token that the rollback patch tests. Its value is the rollout's id, which stays the same when another
-   * run takes over.
+   * The marker that a rollback patch tests. Its value is the rollout's id, which stays the same when another run takes
+   * over.
    */
   readonly wayBack: FencingToken;
 }
@@ -43,14 +44,20 @@ export const createFencingGuard = (
   };
 };
 
-/** Returns the metadata field that holds the fencing tokens on this kind of object. */
+/**
+ * Returns where a rollout writes its ownership markers (fencing tokens): in the labels of a Deployment, and in the
+ * annotations of other kinds.
+ */
 export const getFencingTokenField = (kind: string): 'labels' | 'annotations' =>
   kind === 'Deployment' ? 'labels' : 'annotations';
 
 export const readFencingToken = (object: KubeObject, token: FencingToken): string | null =>
   object.metadata[getFencingTokenField(object.kind)]?.[token.key] ?? null;
 
-/** Builds the JSON Pointer to a fencing token, with `/` and `~` escaped as RFC 6901 requires. */
+/**
+ * Builds the JSON Pointer to the label or annotation that marks an object as owned by a rollout. `/` and `~` are
+ * escaped as RFC 6901 requires.
+ */
 export const buildFencingTokenPath = (kind: string, token: FencingToken): string =>
   `/metadata/${getFencingTokenField(kind)}/${token.key.replaceAll('~', '~0').replaceAll('/', '~1')}`;
 

@@ -10,10 +10,10 @@ interface ImageId {
 /**
  * Parses an `imageID` from a pod's status. The format depends on the container runtime.
  *
- * containerd reports the first `name@digest` that the node has for the image, whichever name the pod used, or the
- * config digest if there is none (v2.4.3, internal/cri/server/container_status.go). The kubelet passes that on
- * (v1.37.3, pkg/kubelet/kubelet_pods.go). cri-dockerd does the same with the prefixes `docker-pullable://` and
- * `docker://` (core/convert.go). CRI-O may omit `sha256:`.
+ * containerd reports the node's first `name@digest` for the image, which may not be the name that the pod used. Without
+ * one, it reports the config digest (v2.4.3, internal/cri/server/container_status.go). The kubelet passes that on
+ * (v1.37.3, pkg/kubelet/kubelet_pods.go). cri-dockerd adds the prefix `docker-pullable://` or `docker://`
+ * (core/convert.go). CRI-O may omit `sha256:`.
  */
 const parseImageId = (text: string): ImageId => {
   const id = text.replace(/^[a-z-]+:\/\//, '');
@@ -41,8 +41,8 @@ export const isSameDigestType = (a: string, b: string): boolean =>
   parseImageId(a).digestType === parseImageId(b).digestType;
 
 /**
- * Returns the image ID of a reference that is pinned by digest. The node cannot run any other image for it, whatever
- * name it reports. Returns null for a reference with only a tag, because a tag can move.
+ * Returns `name@digest` for an image reference that is pinned by digest, because a node cannot run any other image for
+ * it. Returns null for a reference with only a tag, because a tag can move.
  */
 export const getPinnedImageId = (image: string): string | null => {
   const [, name, digest] = /^(.+?)(?::[^/:@]+)?@(.+)$/.exec(image) ?? [];

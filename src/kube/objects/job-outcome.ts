@@ -18,8 +18,8 @@ const createJobOutcome = (state: JobOutcome['state'], why: string | null = null)
 });
 
 /**
- * Omits the container's termination message, which may contain log lines. The `pod-logs` input controls where logs are
- * shown.
+ * Describes the first container that exited with a non-zero code, or returns null. Its termination message is omitted,
+ * because it may contain log lines, which only the `pod-logs` input may expose.
  */
 const describeFailedExit = (statuses: readonly ContainerStatus[]): string | null => {
   for (const status of statuses) {

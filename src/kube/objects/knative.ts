@@ -36,8 +36,8 @@ export interface KnativeTrafficEntry {
 const DEFAULT_TRAFFIC = [{ latestRevision: true, percent: 100 }];
 
 /**
- * Returns null if the value is not a non-empty list of traffic entries, or if a `percent` is not an integer from 0 to
- * 100.
+ * Parses a Knative Service's traffic list. A missing list means 100% to the latest revision. Returns null if the list
+ * is empty or malformed, or if a `percent` is not an integer from 0 to 100.
  */
 export const parseKnativeTrafficEntries = (list: unknown): readonly KnativeTrafficEntry[] | null => {
   const rawEntries = list === undefined || list === null ? DEFAULT_TRAFFIC : list;
@@ -57,9 +57,8 @@ export const readKnativeTraffic = (object: KubeObject): readonly KnativeTrafficE
   parseKnativeTrafficEntries(asRecord(object['spec'])['traffic']);
 
 /**
- * Returns a Knative traffic entry that sends `percent` of the traffic to the named revision. It sets `latestRevision:
- * false` explicitly, to match the entry as it is stored: the API server adds that value to any entry that names a
- * revision.
+ * Returns a Knative traffic entry that sends `percent` of the traffic to the named revision. `latestRevision: false` is
+ * set explicitly, because the API server adds it to any stored entry that names a revision.
  */
 export const pinEntryToRevision = ({ fields }: KnativeTrafficEntry, revisionName: string, percent: number): Json =>
   JSON.parse(JSON.stringify({ ...fields, latestRevision: false, revisionName, percent }));
@@ -104,10 +103,9 @@ export interface TrafficEntryIndexes {
 type RevisionNames = Pick<Target, 'canaryDeployment' | 'succeeds'>;
 
 /**
- * Finds stable's and the canary's entries in a Knative Service's `spec.traffic`. A revision can have several entries
- * with different tags, so `tag` identifies the entry that had the traffic when the rollout started. If stable's entry
- * is not pinned to a revision yet, or the pin was reverted, the entry that follows the latest revision counts as
- * stable's.
+ * Finds stable's and the canary's entries in a Knative Service's `spec.traffic`. A revision can have several entries,
+ * so `tag` identifies the one that had the traffic when the rollout started. If stable's entry is not pinned to a
+ * revision, the entry that follows the latest revision counts as stable's.
  */
 export const findTrafficEntryIndexes = (
   entries: readonly KnativeTrafficEntry[],

@@ -1,5 +1,5 @@
-// The last-release annotation on stable records which workflow run released it. It is the only state that outlives a
-// rollout.
+// The annotation on the stable Deployment that records which workflow run last released it. It remains after the
+// rollout's state has been deleted.
 
 import type { RunAttempt } from '../../model/run-order.ts';
 import { asArray, asCount, asRecord, asString, parseJsonObject, type UnknownRecord } from '../../util/shape.ts';

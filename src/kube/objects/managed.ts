@@ -18,8 +18,8 @@ export interface ManagedObjectContent {
 }
 
 /**
- * Builds the request that creates a temporary object of the rollout. The object gets both fencing tokens, the
- * `managed-by` label, and annotations with the run URL and commit.
+ * Builds the request that creates a temporary object for the rollout. The object gets the `managed-by` label, markers
+ * that identify the rollout and its current run, and annotations with the run URL and commit.
  */
 export const buildManagedCreateRequest = (
   ref: ObjectRef,
@@ -47,14 +47,18 @@ export const buildManagedCreateRequest = (
   };
 };
 
-/** True if the object has the `managed-by` label and this run's fencing token. Only such objects may be deleted. */
+/**
+ * True if the object has the `managed-by` label, and is marked as belonging to this run as the holder of the rollout's
+ * lock.
+ */
 export const isOwnedByThisRun = (object: KubeObject, guard: FencingGuard): boolean =>
   object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE &&
   readFencingToken(object, guard.holder) === guard.holder.value;
 
 /**
- * True if any run of this rollout created the object. Either fencing token is accepted, because the token for rollbacks
- * is removed once automatic rollback is no longer available, and only the lock holder's token remains.
+ * True if the object has the `managed-by` label, and is marked with this rollout's id or by any lock holder for this
+ * Deployment. Either marker is enough, because the rollout's id is removed once automatic rollback is no longer
+ * available.
  */
 export const isCreatedByRollout = (object: KubeObject, guard: FencingGuard): boolean =>
   object.metadata.labels?.[MANAGED_BY_LABEL] === MANAGED_BY_VALUE &&
@@ -62,7 +66,7 @@ export const isCreatedByRollout = (object: KubeObject, guard: FencingGuard): boo
 
 /**
  * Builds a delete request with the object's UID and resourceVersion as preconditions. The delete therefore fails with a
- * conflict if the object has changed since it was read and its fencing token was checked.
+ * conflict if the object has changed since it was read and its ownership was checked.
  */
 export const buildDeleteRequest = (
   ref: ObjectRef,
@@ -90,6 +94,9 @@ export const buildManagedDeleteRequest = (
   return shouldSkip ? null : buildDeleteRequest(ref, object, 'Background');
 };
 
-/** Lists the canary's copied Services if `selectsServices` is true, and otherwise all its other copied resources. */
+/**
+ * Lists the Services that are copied for the canary if `selectsServices` is true. Otherwise lists the other copied
+ * objects, such as NetworkPolicies.
+ */
 export const listCopiedResources = ({ companions }: Target, selectsServices: boolean): readonly CopiedResource[] =>
   companions.filter(({ ref }) => (ref.kind === 'Service') === selectsServices);

@@ -67,7 +67,7 @@ export interface Metadata {
 }
 
 /**
- * An object as the API server sends it. `spec` and `status` are untrusted until an adapter has validated their shape.
+ * An object as the API server sends it. The shape of `spec` and `status` is not checked, so readers must validate it.
  */
 export interface KubeObject {
   readonly apiVersion: string;
@@ -86,11 +86,11 @@ export interface ObjectCache {
 }
 
 /**
- * A write to the Kubernetes API that is safe to retry.
+ * A write to the Kubernetes API that is safe to retry. The body is the object for `create` and `update`, the patch for
+ * `patch`, and DeleteOptions for `delete`.
  *
- * The body is the object for `create` and `update`, a patch in the format of `contentType` for `patch`, and
- * DeleteOptions for `delete`. A 409 on creating this rollout's own object, or a 404 on a delete, counts as success. The
- * caller confirms that with a fresh read.
+ * A 409 on creating this rollout's own object, or a 404 on a delete, counts as success. The caller confirms that with a
+ * fresh read.
  */
 export interface WriteRequest {
   readonly verb: 'create' | 'patch' | 'update' | 'delete';
@@ -123,7 +123,7 @@ export interface Permission {
   readonly optional?: readonly string[];
   /**
    * True if the `optional` verbs are required under a condition that could not be checked. `why` states the condition,
-   * such as "if a follower is a StatefulSet".
+   * for example that the `followers` input matches a StatefulSet.
    */
   readonly isConditional?: true;
   /** The permission's purpose in a few words, for the documentation. */

@@ -4,7 +4,7 @@ import { getCachedObject, type KubeObject, type ObjectCache, type ObjectRef, toC
 
 /** A tool that reverts an object to its state in Git or in a Helm chart. */
 export interface ManagingTool {
-  /** The managing tool. `helm` means the Helm CLI, which reverts nothing until the next upgrade. */
+  /** The tool that manages the object. `helm` means the Helm CLI, which reverts nothing until the next upgrade. */
   readonly tool: 'argo-cd' | 'kustomization' | 'helm-release' | 'config-sync' | 'helm';
   /**
    * The name of the Application, Kustomization, HelmRelease or Helm release. Null if the object's metadata does not
@@ -34,12 +34,12 @@ const asValidKubernetesName = (text: string | undefined): string | null =>
   text !== undefined && /^[a-z0-9]([-a-z0-9._]{0,251}[a-z0-9])?$/.test(text) ? text : null;
 
 /**
- * Finds the GitOps tool or Helm release that manages an object, from its tracking labels and annotations or from the
- * field managers of `paths`. Returns null if no known tool manages it.
+ * Finds the GitOps tool or Helm release that manages an object, or returns null. It looks at tracking labels and
+ * annotations, and then at the field managers of `paths`.
  *
- * A tracking label or annotation counts even if another client wrote the fields last, because the tool still compares
- * the object with Git. The result does not show whether or when the tool reverts a change, because the object reveals
- * neither Argo CD's self-heal setting nor a sync interval.
+ * A tracking label counts even if another client wrote the fields last, because the tool still compares the object with
+ * Git. The result does not show whether the tool reverts changes, because the object reveals neither self-heal settings
+ * nor a sync interval.
  */
 export const findManagingTool = (object: KubeObject, paths: readonly FieldPath[]): ManagingTool | null => {
   const { labels = {}, annotations = {} } = object.metadata;
@@ -84,9 +84,10 @@ export const listRouteOwners = (
 };
 
 /**
- * Argo CD's tracking annotation has the form `APP:GROUP/KIND:NAMESPACE/NAME`. If it names another object, it was copied
- * and is ignored. Many tools set the label `app.kubernetes.io/instance`, so that label counts only if Argo CD is also a
- * field manager. See https://argo-cd.readthedocs.io/en/stable/user-guide/resource_tracking/
+ * Finds the Argo CD Application that manages an object. The tracking annotation has the form
+ * `APP:GROUP/KIND:NAMESPACE/NAME`, and is ignored if it names another object. The common label
+ * `app.kubernetes.io/instance` counts only if Argo CD is also a field manager. See
+ * https://argo-cd.readthedocs.io/en/stable/user-guide/resource_tracking/
  */
 const findArgoCdOwner = (
   object: KubeObject,
@@ -126,8 +127,8 @@ const findKustomizationOwner = (labels: MetadataMap, annotations: MetadataMap): 
 };
 
 /**
- * If drift detection is disabled for the object, Flux writes it only during upgrades, so it is treated like the Helm
- * CLI.
+ * Finds the Flux HelmRelease that manages an object. With drift detection disabled, Flux writes the object only during
+ * upgrades, so the tool is reported as the Helm CLI.
  */
 const findHelmReleaseOwner = (labels: MetadataMap, annotations: MetadataMap): ManagingTool | null => {
   const name = labels['helm.toolkit.fluxcd.io/name'];

@@ -18,8 +18,8 @@ export const containersRunImages = (
   );
 
 /**
- * True if the user's existing canary Deployment still runs its original images instead of the new version. Its pods
- * then do not count as canary pods, even if they get traffic. Always false for a canary that the rollout created.
+ * True if the Deployment in the `canary-deployment` input still runs its original images instead of the new version.
+ * Its pods then do not count as canary pods, even if they get traffic. Always false without that input.
  */
 export const isExistingCanaryUnchanged = (
   { pair, images }: Pick<Target, 'pair' | 'images'>,

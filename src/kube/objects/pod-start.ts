@@ -55,8 +55,8 @@ const describePermanentContainerError = (status: ContainerStatus, hasReadyPod: b
 };
 
 /**
- * Finds a container that will never start, because its image is missing or denied, or because it is in a crash loop
- * while no pod is ready. Returns null if the pods may still start. `reason` is one line of untrusted text.
+ * Finds a container that will never start, or returns null. Its image is invalid, missing or denied, or it is in a
+ * crash loop while no pod is ready. `reason` is one line of untrusted text.
  */
 export const findContainerThatCannotStart = (
   pods: readonly KubeObject[],

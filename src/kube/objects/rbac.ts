@@ -26,9 +26,10 @@ export const BASE_PERMISSIONS: readonly Permission[] = [
 
 /**
  * Builds the permission to GET one port of one Service through the API server's proxy. RBAC compares `resourceNames`
- * with the whole path segment, `[https:]NAME:PORT`, so the Service's bare name does not match (kubernetes/kubernetes:
- * `NewRequestInfo` in apiserver/pkg/endpoints/request/requestinfo.go at 008b365, `ResourceNameMatches` in
- * pkg/apis/rbac/v1/evaluation_helpers.go at 03bf11a).
+ * with the whole path segment, `[https:]NAME:PORT`, so the Service's bare name does not match.
+ *
+ * Sources in kubernetes/kubernetes: `NewRequestInfo` in apiserver/pkg/endpoints/request/requestinfo.go at 008b365, and
+ * `ResourceNameMatches` in pkg/apis/rbac/v1/evaluation_helpers.go at 03bf11a.
  */
 export const buildServiceProxyPermission = (
   { name, port, scheme }: { readonly name: string; readonly port: string; readonly scheme?: 'https' },
@@ -70,7 +71,7 @@ export const mergePermissions = (permissions: readonly Permission[]): readonly P
   return [...merged.values()];
 };
 
-/** Returns a copy of the permission that is needed only under a condition that could not be checked. */
+/** Marks an RBAC permission as needed only under a condition that could not be checked. `why` states the condition. */
 export const toConditionalPermission = ({ verbs, optional = [], ...rest }: Permission, why: string): Permission => ({
   ...rest,
   verbs: [],
@@ -86,8 +87,8 @@ export interface PermissionTiers {
 }
 
 /**
- * Splits permissions into required, conditional and optional ones. Each verb appears once, in the `verbs` of the
- * highest tier that needs it.
+ * Splits RBAC permissions into required, conditional and optional ones. Each verb on a resource appears only in the
+ * first of these groups that needs it.
  */
 export const splitPermissionsIntoTiers = (permissions: readonly Permission[]): PermissionTiers => {
   const buildPermissionTier = (
@@ -199,8 +200,8 @@ const formatRoleBindingSubject = (user: string | null, namespace: string): strin
 };
 
 /**
- * A Role and RoleBinding that grant these permissions in one namespace. By default their name is a hash of their content,
- * so applying them never overwrites an existing Role.
+ * Formats a Role and RoleBinding that grant these permissions in one namespace. By default their name includes a hash
+ * of their content, so applying them does not overwrite a different Role.
  */
 export const formatRoleAndBindingYaml = (
   permissions: readonly Permission[],

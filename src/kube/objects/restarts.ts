@@ -43,8 +43,7 @@ const withTemplateContainers = (template: UnknownRecord, containers: readonly Un
 
 /**
  * Removes the annotations and variables that `kubectl rollout restart` and Reloader add to a pod template. Two
- * templates that differ only by restarts give equal results. A template from the API server that has no such markers is
- * unchanged.
+ * templates that differ only by restarts then compare as equal. A live template that was never restarted is unchanged.
  */
 export const withoutRestartMarkers = (template: UnknownRecord): UnknownRecord => {
   const annotations = Object.entries(getTemplateAnnotations(template)).filter(([key]) => !RESTART_ANNOTATIONS.has(key));
@@ -69,7 +68,10 @@ const withReloaderVariables = (container: UnknownRecord, live: UnknownRecord | u
   return env.length === asArray(container['env']).length ? container : { ...container, env };
 };
 
-/** Copies the restart markers of the live pod template into `template`, unless `template` sets them itself. */
+/**
+ * Copies the annotations and variables that `kubectl rollout restart` and Reloader added to the live pod template into
+ * `template`. Values that `template` sets itself are kept.
+ */
 export const withLiveRestartMarkers = (template: UnknownRecord, live: UnknownRecord): UnknownRecord => {
   const markers = Object.entries(getTemplateAnnotations(live)).filter(([key]) => RESTART_ANNOTATIONS.has(key));
   const annotatedTemplate =

@@ -44,7 +44,8 @@ const matchesLabelExpression = (expression: LabelSelector['matchExpressions'][nu
     case 'DoesNotExist':
       return value === undefined;
     default:
-      // An unknown operator from a later API version counts as a match, which can only make the rollout more cautious.
+      // A label selector operator from a later Kubernetes version counts as a match. Overestimating which pods are
+      // selected only makes the rollout more cautious.
       return true;
   }
 };
@@ -57,7 +58,7 @@ export const matchesLabelSelector = (selector: LabelSelector, labels: Labels): b
   Object.entries(selector.matchLabels).every(([key, value]) => labels[key] === value) &&
   selector.matchExpressions.every((expression) => matchesLabelExpression(expression, labels));
 
-/** Returns null for a Service that selects no pods, because it has no selector or is of type ExternalName. */
+/** Returns a Service's pod selector. Returns null if the Service has no selector or is of type ExternalName. */
 export const getServiceSelector = (service: KubeObject): LabelSelector | null => {
   const { spec } = asBuiltInKind('Service', service);
   const matchLabels = asStringMap(spec?.selector);

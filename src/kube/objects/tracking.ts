@@ -53,8 +53,8 @@ const OBJECT_SPECIFIC_KEY_PREFIXES = [
   'getambassador.io/config',
   // Tailscale would create a separate device for each copied Service.
   'tailscale.com/',
-  // With these annotations on the canary's copy of an object, OpenShift would overwrite its image from an ImageStream,
-  // and expect a serving certificate for the copy's name.
+  // OpenShift's annotations are not copied to the canary's objects. OpenShift would overwrite the canary's image from
+  // an ImageStream, and expect a serving certificate for the canary's name.
   'image.openshift.io/triggers',
   'service.beta.openshift.io/',
   'service.alpha.openshift.io/',
@@ -77,10 +77,11 @@ const omitMatchingKeys = (entries: Labels, shouldOmit: (key: string) => boolean)
 export const withoutTrackingMetadata = (entries: Labels): Labels => omitMatchingKeys(entries, isKeyExcludedFromCopies);
 
 /**
+ * True unless the object uses Argo CD's annotation tracking, or belongs to Helm or Flux.
+ *
  * With label tracking, Argo CD prunes every object that has its `app.kubernetes.io/instance` label and is not in Git.
- * The canary's copy of an object therefore keeps that label only if the original uses Argo CD's annotation tracking, or
- * belongs to Helm or Flux. In a pod template the label is harmless, because Argo CD does not prune pods that have an
- * owner.
+ * That label is then left off the canary's objects. In a pod template it is harmless, because Argo CD does not prune
+ * pods that have an owner.
  */
 const mayArgoTrackByInstanceLabel = (object: KubeObject): boolean => {
   const keys = [...Object.keys(object.metadata.annotations ?? {}), ...Object.keys(object.metadata.labels ?? {})];
@@ -94,8 +95,8 @@ const mayArgoTrackByInstanceLabel = (object: KubeObject): boolean => {
 };
 
 /**
- * A copied object gets stable's labels, so that label selectors such as a ServiceMonitor's match it too. Ownership
- * labels are left out.
+ * Builds the labels for the canary's copy of an object. It keeps the original's labels, so that selectors such as a
+ * ServiceMonitor's match it too. Ownership labels of tools such as Argo CD are left out.
  */
 export const buildLabelsForCopy = (object: KubeObject): Labels => ({
   ...omitMatchingKeys(
@@ -106,9 +107,9 @@ export const buildLabelsForCopy = (object: KubeObject): Labels => ({
 });
 
 /**
- * Matches an annotation in which a controller records its status, such as `…/neg-status`. If the canary's copy of an
- * object had it, the controller would treat the copy as already set up, or undo its work for the original when the copy
- * is deleted.
+ * True for an annotation in which a controller records its status, such as `…/neg-status`. These are not copied to the
+ * canary's objects. The controller would treat the new object as already set up, or undo its work for the original when
+ * the new object is deleted.
  */
 const isStatusAnnotation = (key: string): boolean => /\/(?:[\w.-]*[-_.])?status$/.test(key);
 
@@ -116,9 +117,9 @@ export const buildAnnotationsForCopy = (object: KubeObject): Labels =>
   omitMatchingKeys(withoutTrackingMetadata(object.metadata.annotations ?? {}), isStatusAnnotation);
 
 /**
- * Keeps only the scrape annotations, for a Service copy that exists only to be scraped. Other annotations could give it
- * a DNS name, a load balancer or a catalog entry. `prometheus.io/probe` is dropped because the probe would fail while
- * the Service has no pods.
+ * Keeps only the `prometheus.io/` annotations, for a canary Service that exists only to be scraped. Other annotations
+ * could give it a DNS name, a load balancer or a catalog entry. `prometheus.io/probe` is dropped because the probe
+ * would fail while the Service has no pods.
  */
 export const keepScrapeAnnotations = (annotations: Labels): Labels =>
   omitMatchingKeys(annotations, (key) => !key.startsWith('prometheus.io/') || key === 'prometheus.io/probe');

@@ -27,7 +27,7 @@ import {
   type FieldMappings,
 } from '../row.ts';
 
-/** A metric of an AnalysisTemplate, as one analysis of a Rollout runs it. */
+/** A metric of an Argo AnalysisTemplate, together with the Rollout's analysis that runs it. */
 export interface ArgoMetric {
   readonly metric: SourceField;
   /** True if a `dryRun` entry matches the metric, so that it is only reported and never fails the analysis. */
@@ -88,8 +88,8 @@ const createArgumentSubstituter = (
 };
 
 /**
- * Accepts only literal text, `.`, `.*`, anchors and alternatives. Any other regex is not evaluated, because a pattern
- * from a file could backtrack forever.
+ * True if a regex has only literal text, `.`, `.*`, anchors and alternatives. Other patterns from a user's file are not
+ * evaluated, because they could backtrack forever.
  */
 const isSimpleRegex = (pattern: string): boolean => /^[\w .^$|-]*$/.test(pattern.replaceAll('.*', ''));
 
@@ -167,8 +167,8 @@ export const collectAnalysisMetrics = (
 };
 
 /**
- * Returns a metric's setting with its arguments substituted. Returns an empty string if the setting is missing or has
- * an unknown argument.
+ * Returns a field of an Argo AnalysisTemplate metric, with its arguments substituted. Returns an empty string if the
+ * field is missing or uses an unknown argument.
  */
 export const readMetricSetting = ({ metric, substituteArguments }: ArgoMetric, ...path: readonly string[]): string => {
   const text = substituteArguments(getSubfield(metric, ...path));

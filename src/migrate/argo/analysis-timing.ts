@@ -25,7 +25,10 @@ import {
 import { ONE_MINUTE_MS } from '../steps.ts';
 import { type ArgoMetric, collectAnalysisMetrics, readMetricSetting } from './analysis-templates.ts';
 
-/** An analysis blocks its step until the last measurement of its slowest metric. */
+/**
+ * Computes how long an Argo Rollouts analysis blocks its step, which is until the last measurement of its slowest
+ * metric.
+ */
 export const computeAnalysisDuration = (analysis: SourceField, context: MigrationContext): Ms =>
   Math.max(
     0,
@@ -41,7 +44,7 @@ export const computeAnalysisDuration = (analysis: SourceField, context: Migratio
 const isBackgroundAnalysis = (analysis: SourceField): boolean =>
   getFieldKey(analysis) === 'analysis' && !analysis.path.includes('steps');
 
-/** True if Argo Rollouts starts this analysis only after the canary has already run at a lower weight without it. */
+/** True if Argo Rollouts starts this analysis only after the canary has already served traffic at an earlier weight. */
 export const startsAfterFirstWeight = (analysis: SourceField): boolean => {
   if (getFieldKey(analysis) !== 'analysis') return false;
   const index = isBackgroundAnalysis(analysis)

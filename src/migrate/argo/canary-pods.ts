@@ -24,8 +24,8 @@ import { ONE_MINUTE_MS } from '../steps.ts';
 const SCALED_BY_WEIGHT_NOTE = 'The canary is scaled to match its weight.';
 
 /**
- * Returns the pod count of a `setCanaryScale` step. Returns null if the count follows the traffic weight, or is a
- * percentage of a `replicas` that the Rollout does not set.
+ * Returns the pod count of an Argo `setCanaryScale` step. Returns null if the count follows the traffic weight. Also
+ * returns null if the count is a percentage and the Rollout does not set `replicas`.
  */
 const computeCanaryScaleReplicas = (scale: SourceField): number | null => {
   const weightedReplicas =

@@ -32,7 +32,7 @@ import { computeAnalysisDuration } from './analysis-timing.ts';
 
 /** One traffic weight, with the pauses, analyses and experiments that run before the next weight. */
 interface WeightStage extends ConvertedStep {
-  /** The `setWeight` step that starts this stage. Null for the stage before the first weight. */
+  /** The `setWeight` step that sets this weight. Null for the steps before the first `setWeight`. */
   readonly field: SourceField | null;
   readonly holds: readonly SourceField[];
 }
@@ -155,7 +155,7 @@ export const convertArgoCanarySteps = (canary: SourceField, context: MigrationCo
     if (isKept) {
       steps.push(stage);
     } else if (stage.approval) {
-      // If a weight that is left out of the converted steps required approval, the previous step requires it instead.
+      // If a dropped weight had an indefinite pause, the previous converted step requires approval instead.
       const previousStep = steps.pop();
       if (previousStep !== undefined) steps.push({ ...previousStep, approval: true });
     }

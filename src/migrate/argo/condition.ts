@@ -38,7 +38,7 @@ export interface MetricCondition {
   /** True if the condition handles missing data explicitly. */
   readonly isGuarded: boolean;
   /**
-   * Shows whether all series or any one series must be within the limits. Unset if the condition reads a single series.
+   * Whether all series or any one series must be within the limits. Unset if the Argo condition reads a single series.
    */
   readonly series?: 'all' | 'any';
 }

@@ -228,8 +228,8 @@ const buildRowsForArgoMetric = (
 };
 
 /**
- * Converts all analyses of an Argo Rollout. If no metric can be converted, `preset: auto` is added instead. The
- * analyses in `experiments` are never converted, so a Rollout that has only those gets the preset too.
+ * Converts all analyses of an Argo Rollout. If it has analyses but none of their metrics can be converted, `preset:
+ * auto` is added instead. That includes analyses in `experiments`, which are never converted.
  */
 export const convertArgoAnalyses = (
   analyses: readonly SourceField[],

@@ -37,9 +37,9 @@ const hasNonEmptyValue = (field: SourceField): boolean =>
   readFieldText(field) !== '' || listChildFields(field).some(hasNonEmptyValue);
 
 /**
- * Converts the URL of an Argo Rollouts `web` metric to one that works for either version. For a URL that does not
- * address one of the Rollout's Services, returns null if any parameter's value is not a Service name, because that
- * value may be an API key.
+ * Converts the URL of an Argo Rollouts `web` metric to one that works for both canary and stable, or returns null.
+ * Outside the Rollout's Services, each query parameter must be a Service name, because any other value may be an API
+ * key.
  */
 const convertWebMetricUrl = (sourceUrl: string, { services, sharesOneService }: CanaryIdentifiers): string | null => {
   const [, service = '', port = '80', path = '/'] = SERVICE_URL_PATTERN.exec(sourceUrl) ?? [];

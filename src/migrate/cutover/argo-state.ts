@@ -1,4 +1,5 @@
-// Finds the objects that a cutover from Argo Rollouts changes, and the conditions that make it unsafe.
+// Finds the objects that must change to replace an Argo Rollout with a Deployment (the cutover), and the conditions
+// that make this unsafe.
 import { DEPLOYMENT, POD, SERVICE } from '../../kube/objects/objects.ts';
 import { matchesLabelSelector } from '../../workloads/deployment/read/selectors.ts';
 import { asStringMap } from '../../workloads/deployment/read/shape.ts';
@@ -51,7 +52,7 @@ export interface ArgoCutoverState {
   readonly exclusiveServices: readonly SourceObject[];
   readonly destinationRule: SourceObject | null;
   readonly routePatches: readonly RoutePatch[];
-  /** The canary Service, if nothing refers to it after the cutover. */
+  /** The Argo Rollout's canary Service, if no route refers to it once the Rollout has been replaced by a Deployment. */
   readonly unusedServices: readonly SourceObject[];
 }
 

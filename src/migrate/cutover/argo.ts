@@ -57,8 +57,8 @@ import {
 } from './script.ts';
 
 /**
- * The cutover script reads the pod template from the Rollout when it runs. The template may hold secrets, so it is not
- * written into the script.
+ * Builds the commands that create a Deployment from the Argo Rollout's pod template. They read the template when they
+ * run, because it may hold secrets and must not appear in the generated script.
  */
 const buildCreateDeploymentCommands = ({ rollout, deployment }: ArgoCutoverState): readonly string[] => {
   const spec = getSpecField(rollout);
@@ -130,8 +130,8 @@ const buildUnpinSubsetsCommands = (destinationRule: SourceObject): readonly stri
     );
   }
   if (operations.length === 0) return [];
-  // The cutover script waits for the proxies to update. A proxy whose subset still selects Argo's hash label would not
-  // find any of the new Deployment's pods.
+  // The generated script waits for the proxies to update. A proxy whose subset still selects Argo's hash label would
+  // not find any of the new Deployment's pods.
   return [formatKubectlPatch(destinationRule, operations), DRAIN_COMMAND];
 };
 
@@ -152,8 +152,8 @@ const buildDetachRolloutCommands = ({
       }),
     );
   }
-  // Owner references are removed from routes that the Rollout owns, such as a TrafficSplit. Such a route would
-  // otherwise be garbage-collected when the Rollout is deleted.
+  // Removes the owner references from routes that the Rollout owns, such as a TrafficSplit. They would otherwise be
+  // garbage-collected when the Rollout is deleted.
   for (const { route } of routePatches) {
     if (!isSourceOwnedBy(route, rollout)) continue;
     commands.push(formatKubectlPatch(route, [buildRemoveOperation('/metadata/ownerReferences')]));

@@ -48,8 +48,8 @@ import {
   type SourceObjectRef,
 } from './script.ts';
 
-// Plans the cutover from Flagger. The objects that Flagger creates and owns are defined in flagger 1.44.0,
-// pkg/canary/deployment_controller.go and pkg/router/.
+// Plans the switch from a Flagger Canary to a plain Deployment (the cutover). The objects that Flagger creates and owns
+// are defined in flagger 1.44.0, pkg/canary/deployment_controller.go and pkg/router/.
 
 interface FlaggerCutoverState {
   readonly canary: SourceObject;
@@ -64,8 +64,8 @@ interface FlaggerCutoverState {
 
 const FLAGGER_FINALIZER = 'finalizer.flagger.app';
 /**
- * No cutover script is generated for these Flagger providers, because they select the pods of Flagger's primary
- * Deployment through their own resources instead of a Service.
+ * For these Flagger providers, `migrate` generates no script to switch away from Flagger. They select the pods of
+ * Flagger's primary Deployment through their own resources instead of a Service.
  */
 const PROVIDERS_WITHOUT_CUTOVER = ['appmesh', 'gloo', 'kuma', 'knative'];
 
@@ -101,9 +101,8 @@ const toConfigObjectRef = ({ namespace }: SourceObject, key: string, suffix = ''
 });
 
 /**
- * Builds a command that fails if a ConfigMap or Secret differs from Flagger's `-primary` copy of it. Checksums are
- * compared, because the cutover script prints each command with its expanded values and would otherwise print the
- * Secret's data.
+ * Builds a command that fails if a ConfigMap or Secret differs from Flagger's `-primary` copy of it. It compares
+ * checksums, because the script traces its commands and would otherwise print the Secret's data.
  */
 const buildChecksumCompareCommand = (canary: SourceObject, key: string): string => {
   const formatChecksumCommand = (suffix: string): string =>
@@ -124,7 +123,10 @@ const buildDeleteCanaryCommands = (canary: SourceObject): readonly string[] => {
   return commands;
 };
 
-/** Points the primary's Services at the target Deployment. The two Deployments' selectors differ in one label. */
+/**
+ * Builds the commands that point the Services of Flagger's primary Deployment at the user's Deployment. The two
+ * Deployments' selectors differ in one label.
+ */
 const buildServiceSelectorPatches = ({ target, primary, sources }: FlaggerCutoverState): readonly string[] =>
   listChildFields(getSubfield(getSpecField(primary), 'selector', 'matchLabels')).flatMap((label) => {
     const selector = {
@@ -140,9 +142,8 @@ const buildServiceSelectorPatches = ({ target, primary, sources }: FlaggerCutove
   });
 
 /**
- * Builds the commands that copy Istio's `trafficPolicy` to a new DestinationRule for the apex Service, which clients
- * call. Flagger sets the policy only for Services that the route stops using after the cutover, so it would otherwise
- * be lost.
+ * Builds the commands that copy Istio's `trafficPolicy` to a new DestinationRule for the Service that clients call.
+ * Flagger sets the policy only for its `-primary` and `-canary` Services, which get no traffic once Flagger is removed.
  */
 const buildCopyTrafficPolicyCommands = ({ canary, sources }: FlaggerCutoverState): readonly string[] => {
   const apex = getApexServiceName(getSpecField(canary));
@@ -163,7 +164,10 @@ const buildCopyTrafficPolicyCommands = ({ canary, sources }: FlaggerCutoverState
   return [`${formatKubectlPrefix(canary)} create -f - <<'EOF'\n${JSON.stringify(copy)}\nEOF`];
 };
 
-/** A copied ConfigMap or Secret is kept if another Canary tracks it, because two primaries may share one copy. */
+/**
+ * Lists the `-primary` copies of ConfigMaps and Secrets that Flagger made for this Canary only. A copy that another
+ * Canary tracks is left out, because both primary Deployments may use it.
+ */
 const listUnsharedPrimaryConfigs = ({ canary, sources }: FlaggerCutoverState): readonly SourceObjectRef[] => {
   const sharedConfigs = sources
     .filter((source) => source !== canary && isSourceOfKind(source, FLAGGER_CANARY_KIND))
@@ -263,7 +267,8 @@ export const planFlaggerCutover = (
     listRouteSources(context).filter((route) => !canaryRoutes.includes(route)),
     rerouting,
   );
-  // If no route was found, requests may reach the primary by an unknown path, so a cutover is unsafe.
+  // If no route was found, requests may reach Flagger's primary Deployment by an unknown path, so replacing it is
+  // unsafe.
   if (provider !== 'kubernetes' && canaryRoutes.length === 0 && selectNonEmptyRoutePatches(routePatches).length === 0)
     return problem(NO_ROUTE_REASON);
 

@@ -25,7 +25,10 @@ import type { MigrationContext } from '../release.ts';
 import { formatKubectlPatch } from './script.ts';
 
 export interface BackendRewrite {
-  /** The Service that currently gets the traffic. `to` is the Service that gets it after the cutover. */
+  /**
+   * The Service that currently gets the traffic. `to` is the Service that gets it after the migration from Flagger or
+   * Argo Rollouts.
+   */
   readonly from: string;
   readonly to: string;
   readonly canary: string;
@@ -76,9 +79,8 @@ const buildBackendPatchOperations = (
 };
 
 /**
- * True if the backend is the only one in its route rule. If that backend is the canary, the user wrote the rule, and
- * removing the backend would leave the rule empty. Always false in an OpenShift Route's `alternateBackends`, because
- * the Route has another backend outside that list.
+ * True if the backend is the only one in its route rule, so that removing it would leave the rule empty. Always false
+ * in an OpenShift Route's `alternateBackends`, because the Route has another backend outside that list.
  */
 const isOnlyBackendOfRule = ({ source, path }: SourceField): boolean =>
   path.at(-2) !== 'alternateBackends' &&
@@ -88,9 +90,9 @@ export const listRouteSources = ({ sources, catalogue }: MigrationContext): read
   sources.filter(({ type }) => catalogue.routeKinds.some(({ kind, group }) => type === `${kind}.${group}`));
 
 /**
- * Builds the route patches for the cutover script, one backend at a time. The last backend comes first, so that the
- * other indexes stay valid. A patch never contains a whole route rule, because the rule's headers may be secrets and
- * would appear in the script.
+ * Builds the JSON patches that remove the canary backend from each route and point stable's backend at its new Service.
+ * Backends are patched last to first, so that the indexes stay valid. A patch never contains a whole rule, because the
+ * rule's headers may be secrets.
  */
 export const buildCutoverRoutePatches = (
   routes: readonly SourceObject[],
@@ -110,8 +112,8 @@ export const buildRoutePatchCommands = (routePatches: readonly RoutePatch[]): re
   selectNonEmptyRoutePatches(routePatches).map(({ route, operations }) => formatKubectlPatch(route, operations));
 
 /**
- * Returns a note on why a Service must be kept, or null if no patched route refers to it. Annotations are searched too,
- * because an ALB Ingress has its backends there.
+ * Returns a note that a Service must be kept because a route still refers to it after patching, or null if none does.
+ * Annotations are searched too, because an ALB Ingress has its backends there.
  */
 export const explainRemainingServiceReference = (
   routePatches: readonly RoutePatch[],

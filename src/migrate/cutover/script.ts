@@ -13,8 +13,8 @@ import { isSourceOfKind } from '../read/sources.ts';
 
 export interface CutoverStep {
   /**
-   * The step's description. It must not contain text from the cluster, because it is written into the script as a
-   * comment.
+   * The description of a step in the generated shell script. It must not contain text from the cluster, because it is
+   * written into the script as a comment.
    */
   readonly description: string;
   readonly commands: readonly string[];
@@ -31,7 +31,9 @@ export interface CutoverPlan {
   readonly after: readonly string[];
 }
 
-/** The cutover plan, or the reason why none can be generated. */
+/**
+ * The plan for switching from Flagger or Argo Rollouts to a plain Deployment, or the reason why none can be generated.
+ */
 export type CutoverResult = Result<CutoverPlan, string>;
 
 /** Quotes any text as a single word for a POSIX shell. */
@@ -67,7 +69,7 @@ export const formatKubectlPatch = (object: SourceObjectRef, body: object): strin
 
 /**
  * Builds a `kubectl patch` command whose merge patch is in double quotes, so that the shell expands its variables.
- * `json` must not contain text from the cluster, because the shell would expand that too and could run it as a command.
+ * `json` must not contain text from the cluster, because the shell could run that text as a command.
  */
 export const formatPatchWithShellVariables = (object: SourceObjectRef, json: string): string =>
   formatKubectlCommand('patch', object, '--type=merge', '-p', `"${json.replaceAll('"', String.raw`\"`)}"`);
@@ -107,8 +109,8 @@ export const findWorkloadAutoscalers = (
 const KEDA_PAUSED_ANNOTATION = 'autoscaling.keda.sh/paused-replicas';
 
 /**
- * Builds the command that pins an autoscaler to `$replicas` during the cutover. The new pods are idle until they get
- * traffic, so the autoscaler would otherwise scale them down just before the traffic arrives.
+ * Builds the command that pins an autoscaler to `$replicas` while traffic moves to the Deployment. The new pods are
+ * idle at first, so the autoscaler would otherwise scale them down just before the traffic arrives.
  */
 export const buildPinAutoscalerCommand = (autoscaler: SourceObject): string => {
   if (isSourceOfKind(autoscaler, SCALED_OBJECT))
@@ -129,7 +131,10 @@ export const buildRestoreAutoscalerCommands = (
   return commands;
 };
 
-/** Syncing must be suspended, because a GitOps tool would recreate the Canary or Rollout during the cutover. */
+/**
+ * Builds the notes that ask the user to suspend GitOps syncing during the migration. A GitOps tool would otherwise
+ * recreate the deleted Flagger Canary or Argo Rollout.
+ */
 export const buildSuspendSyncNotes = (sources: readonly SourceObject[]): readonly string[] => {
   // Each GitOps tool gets one message, which names the first object that the tool manages. The objects are visited in
   // reverse, so that the first overwrites the others.

@@ -21,7 +21,7 @@ const HEY_DEFAULT_WORKERS = 50;
 const HEY_DEFAULT_TIMEOUT_SECONDS = 20;
 
 const MAX_TIMEOUT_SECONDS = 30;
-/** This rate is used if the `hey` command has no rate limit. */
+/** The request rate for the `load` input if the converted `hey` command has no rate limit. */
 const FALLBACK_REQUESTS_PER_SECOND = 5;
 
 interface HeyCommand {
@@ -31,7 +31,10 @@ interface HeyCommand {
 
 const SHELL_WORD_PATTERN = /(?:'[^']*'|"[^"$`\\]*"|[^\s'"$`\\;&|<>()])+/g;
 
-/** Returns null if the command runs another tool, needs a shell, or has an unknown flag. */
+/**
+ * Parses a command line of the `hey` load generator. Returns null if it runs another tool, needs a shell, has an
+ * unknown flag, or lacks an `http:` URL.
+ */
 const parseHeyCommand = (command: string): HeyCommand | null => {
   const text = command.replaceAll('\\\n', ' ');
   const [tool, ...words] = (text.match(SHELL_WORD_PATTERN) ?? []).map((word) =>
@@ -60,8 +63,8 @@ const targetsServiceDirectly = ({ url }: HeyCommand, spec: SourceField): boolean
   [getApexServiceName(spec), `${getApexServiceName(spec)}-canary`].includes(url.hostname.split('.')[0] ?? '');
 
 /**
- * Rejects a `hey` command that `load` cannot express. URL parameters, bodies and headers can hold secrets, so they are
- * never printed.
+ * Reads a Flagger webhook's `hey` command, or returns the reason why the `load` input cannot express it. The reason
+ * never quotes URL parameters, bodies or headers, which can hold secrets.
  */
 const readConvertibleHeyCommand = (hook: SourceField): Result<HeyCommand, string> => {
   const hey = parseHeyCommand(getWebhookCommand(hook));
@@ -128,7 +131,7 @@ const convertHeyCommandToLoad = (hook: SourceField, hey: HeyCommand, maxRate: nu
   };
 };
 
-/** The converted load tests share the maximum request rate of `load` equally. */
+/** Converts Flagger's load test webhooks to the `load` input. They share its maximum request rate equally. */
 export const convertLoadTestWebhooks = (hooks: readonly SourceField[], provider: string): readonly ConversionRow[] => {
   if (provider === 'knative')
     return hooks.map((hook) =>

@@ -227,7 +227,10 @@ const convertFlaggerPrometheusProvider = (provider: SourceField): readonly Conve
 const isPrometheusProvider = (provider: SourceField): boolean =>
   ['', 'prometheus'].includes(readFieldText(provider, 'type'));
 
-/** `holder` is the field that contains the query, either the MetricTemplate's `spec` or the metric itself. */
+/**
+ * Converts a custom Flagger metric for its metrics provider. `holder` is the field that contains the query: either the
+ * MetricTemplate's `spec` or the metric itself.
+ */
 const convertMetricByProvider = (
   metric: SourceField,
   holder: SourceField,

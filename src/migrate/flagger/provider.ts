@@ -39,14 +39,17 @@ const ROUTE_KINDS_BY_PROVIDER: Readonly<Record<string, string>> = {
   apisix: 'apisixroute',
 };
 
-/** With these providers the user creates the route, and this field of the Canary refers to it. */
+/** For Flagger providers whose route the user creates, the field of the Canary that names that route. */
 const ROUTE_REFERENCE_FIELDS: Readonly<Record<string, string>> = {
   nginx: 'ingressRef',
   skipper: 'ingressRef',
   apisix: 'routeRef',
 };
 
-/** Lists the values that the Flagger controller's Deployment gives a flag, or that its HelmRelease gives a key. */
+/**
+ * Lists the values of one Flagger controller setting, from the command-line `flag` in its Deployment or from `key` in
+ * its HelmRelease values.
+ */
 const listControllerSettingValues = (source: SourceObject, flag: string, key: string): readonly string[] => {
   const spec = getSpecField(source);
   if (source.type.startsWith('HelmRelease.') && source.name === 'flagger') return [readFieldText(spec, 'values', key)];
@@ -107,9 +110,9 @@ export const getApexServiceName = (spec: SourceField): string =>
   readFieldText(spec, 'service', 'name') || readFieldText(spec, 'targetRef', 'name');
 
 /**
- * Returns the name of stable's Service after the cutover from Flagger. That is normally the apex Service, which clients
- * call. A TrafficSplit needs a backend other than the Service that it splits, so with a TrafficSplit stable keeps the
- * `-primary` Service.
+ * Returns the name of stable's Service once Flagger is removed. That is normally the Service that clients call
+ * (Flagger's apex). With a TrafficSplit it is the `-primary` Service, because the split needs a backend other than its
+ * root Service.
  */
 export const getServiceNameAfterCutover = (spec: SourceField, provider: string): string =>
   getOwnProperty(ROUTE_KINDS_BY_PROVIDER, provider) === 'trafficsplit'

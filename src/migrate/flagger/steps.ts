@@ -46,7 +46,10 @@ interface StepConversion {
   readonly rows: readonly ConversionRow[];
 }
 
-/** `stepWeight` overrides `stepWeights`, and is added repeatedly until the maximum weight is reached or exceeded. */
+/**
+ * Converts a Flagger Canary's weights to steps. `stepWeight` overrides `stepWeights`, and is added repeatedly until the
+ * maximum weight is reached or exceeded.
+ */
 const convertStepWeights = (analysis: SourceField): StepConversion => {
   const weightFields = listFieldItems(getSubfield(analysis, 'stepWeights'));
   const listedWeights = weightFields.flatMap((field) => readFieldNumber(field) ?? []);
@@ -76,8 +79,8 @@ const convertStepWeights = (analysis: SourceField): StepConversion => {
 };
 
 /**
- * In Flagger, a request needs to match only one of the conditions, but all headers of that condition. Only the first
- * condition with a single exact header or cookie is converted.
+ * Converts Flagger's A/B test conditions to the `match` input. Flagger accepts a request that matches all headers of
+ * any one condition. Only the first condition with a single exact header or cookie is converted.
  */
 const convertMatchConditions = (match: SourceField, provider: string): readonly ConversionRow[] => {
   const cohorts = listFieldItems(match).map((condition) => {
@@ -139,8 +142,8 @@ const convertMirrorSettings = (analysis: SourceField, provider: string): readonl
 };
 
 /**
- * Converts a Canary without a router, which Flagger always runs as blue-green. The converted release analyses metrics
- * after the traffic switch, for as long as Flagger analysed them before the switch.
+ * Converts a Flagger Canary without a router, which Flagger always runs as blue-green. Flagger analyses metrics before
+ * the traffic switch. The converted release analyses them after the switch, for the same duration.
  */
 const convertBlueGreenSteps = (analysis: SourceField, webhookTypes: readonly string[]): readonly ConversionRow[] => {
   const durationMs =
