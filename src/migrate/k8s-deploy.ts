@@ -37,7 +37,8 @@ import {
   ONE_MINUTE_MS,
 } from './steps.ts';
 
-// These inputs are defined in Azure/k8s-deploy 4fa6d56, action.yml.
+// The inputs of Azure/k8s-deploy, each with its note for the migration report. Source: Azure/k8s-deploy 4fa6d56,
+// action.yml.
 const INPUT_MAPPINGS: FieldMappings = [
   ['action strategy', buildConvertedRow, 'The steps.'],
   ['token', buildConvertedRow, "`github-token` defaults to the job's token."],

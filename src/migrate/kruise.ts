@@ -75,8 +75,8 @@ const convertKruiseTrafficRouting = (routing: SourceField): readonly ConversionR
 };
 
 /**
- * Converts a Kruise Rollout's match condition to a value for the `match` input. Returns null unless the condition
- * consists of one exact header.
+ * Converts a Kruise Rollout's match condition to a value for the `match` input. Returns null unless the condition is an
+ * exact match on a single header.
  */
 const convertKruiseMatchToCohort = (condition: SourceField): string | null => {
   const [header, ...otherHeaders] = listFieldItems(getSubfield(condition, 'headers'));

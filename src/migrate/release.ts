@@ -34,8 +34,8 @@ export interface MigrationContext {
 export type SourceTool = 'Flagger' | 'Argo Rollouts' | 'OpenKruise' | 'k8s-deploy';
 
 /**
- * Describes, field by field, how another tool releases one workload. The release can be converted only if a row sets
- * `deployment`.
+ * Describes, field by field, how another tool releases one workload. The release can be converted only if one of the
+ * fields yields the `deployment` input.
  */
 export interface SourceRelease {
   readonly tool: SourceTool;

@@ -26,7 +26,7 @@ export type ConversionStatus = 'by-hand' | 'lost' | 'changed' | 'carried';
 export interface ConversionRow {
   readonly status: ConversionStatus;
   readonly field: SourceField;
-  /** The note for the report, with code in backticks. It never quotes a value that could hold a secret. */
+  /** The note for the migration report, with code in backticks. It never quotes a value that could hold a secret. */
   readonly text: string;
   /** The settings that this row adds to the config file. Lists from several rows are concatenated. */
   readonly config?: ConfigValues;
@@ -34,7 +34,10 @@ export interface ConversionRow {
   readonly inputs?: StepInputValues;
   /** True if the release needs an extra workflow that rolls back without analysis. */
   readonly isFastRollback?: true;
-  /** True if the row is only a remark on the field as a whole. Its nested fields still need rows of their own. */
+  /**
+   * True if this row of the migration report only comments on the field as a whole. Its nested fields still need rows
+   * of their own.
+   */
   readonly isRemark?: true;
 }
 
@@ -63,8 +66,8 @@ export const mapDurationToConfig = (field: SourceField, key: string): readonly C
 };
 
 /**
- * Describes fields that convert the same way whatever their value. `names` lists dotted field paths, separated by
- * spaces.
+ * Describes Flagger or Argo Rollouts fields whose conversion does not depend on their value. `names` lists dotted field
+ * paths, separated by spaces.
  */
 export type FieldMappings = readonly (readonly [names: string, buildRow: RowBuilder, text: string])[];
 
@@ -87,8 +90,8 @@ const isFieldEmpty = (field: SourceField): boolean =>
   field.value === '' || (typeof field.value === 'object' && listChildFields(field).length === 0);
 
 /**
- * Adds a row to the migration report for each nested field that has none, so that fields from newer versions of Flagger
- * or Argo Rollouts are never dropped silently.
+ * Adds a row to the migration report for each nested field that has none. This way, fields from newer versions of
+ * Flagger or Argo Rollouts are never dropped silently.
  */
 export const buildUnrecognisedFieldRows = (
   field: SourceField,

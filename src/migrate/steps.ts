@@ -35,8 +35,8 @@ export const APPROVAL_BEFORE_JOB_NOTE =
   'To require approval before the job starts, give it an `environment` with required reviewers.';
 
 /**
- * Converts a release without a router to a traffic split by pod count. It sets `allow: rounding`, because the tool
- * being replaced accepts a weight that is smaller than one pod's share of the traffic.
+ * Converts a release without a router to a traffic split by pod count. It sets `allow: rounding`, because the original
+ * tool accepts a weight below one pod's share of the traffic.
  */
 export const buildReplicaSplitRow = (field: SourceField): ConversionRow =>
   buildChangedRow(
@@ -58,7 +58,7 @@ const buildStepsConfig = (steps: readonly ConvertedStep[]): ConfigValues => {
   return { weights: stepConfigs.map(({ weight }) => weight).join(', '), interval };
 };
 
-/** Raises `timeout` and adds a manual step if the steps take too long for the default. */
+/** If the steps take too long for the default `timeout`, raises it and adds a manual step to the migration report. */
 export const buildLongTimeoutRows = (field: SourceField, totalMs: Ms): readonly ConversionRow[] => {
   if (totalMs <= MAX_STEPS_DURATION_MS) return [];
   const note = `The steps take \`${formatDurationInput(totalMs)}\` and occupy a runner throughout, but GitHub-hosted jobs stop after 6h. Shorten the steps, use a self-hosted runner with \`timeout-minutes\`, or keep the controller.`;
@@ -161,8 +161,8 @@ export const convertHeaderMatchToCohort = (header: string, matcher: SourceField,
   const regex = readFieldText(matcher, 'regex');
   if (header.toLowerCase() !== 'cookie')
     return formatCohortIfValid('header', header, exact || regex.replace(/^\^(.*)\$$/, '$1'));
-  // For ingress-nginx, `exact` is the cookie's name (flagger 1.44.0, pkg/router/ingress.go). For other routers it is
-  // the whole Cookie header.
+  // For ingress-nginx, `exact` is the cookie's name (flagger 1.44.0, pkg/router/ingress.go). For other routers, `exact`
+  // is the whole Cookie header.
   const [, name, value = ''] = SINGLE_COOKIE_PATTERN.exec(exact || regex) ?? [];
   if (name !== undefined) return formatCohortIfValid('cookie', name, value);
   return isNginx ? formatCohortIfValid('cookie', exact, 'always') : null;

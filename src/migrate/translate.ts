@@ -49,13 +49,16 @@ export interface MigrationSources extends SourceReadResult {
 
 export interface ConvertedRelease extends SourceRelease {
   readonly name: string;
-  /** The generated files. Empty if the release cannot be converted, in which case its rows give the reason. */
+  /**
+   * The generated config file and workflows. Empty if the release cannot be converted, in which case `rows` gives the
+   * reason.
+   */
   readonly files: readonly ConfigFile[];
   /** The configuration warnings that every release with the generated files will show. */
   readonly warnings: readonly string[];
   /**
-   * The cutover plan. Null if the source was not read from the cluster, or if there is no Flagger or Argo Rollouts
-   * controller to remove.
+   * The plan for taking the workload over from Flagger or Argo Rollouts. Null if the source was not read from the
+   * cluster, comes from another tool, or cannot be converted.
    */
   readonly cutover: CutoverResult | null;
 }
@@ -74,7 +77,7 @@ const convertSourceToReleases = (source: SourceObject, context: MigrationContext
 
 const NON_SETTING_KEYS = ['apiVersion', 'kind', 'metadata', 'status'];
 
-/** Adds rows for the unrecognised fields of every object that is part of the release. */
+/** Adds a row to the migration report for each unrecognised field of the release's Kubernetes objects. */
 const withUnrecognisedFieldRows = (rows: readonly ConversionRow[]): readonly ConversionRow[] => [
   ...rows,
   ...[...new Set(rows.map(({ field }) => field.source))]

@@ -1,5 +1,5 @@
-// Types and schemas for releasing a whole application (`helm`, `apply`, `followers`). The saved state lists the
-// application's objects by name, and never holds their content.
+// Types and schemas for a release with the `helm`, `apply` or `followers` input. The saved rollout state lists the
+// released objects by name, and never holds their content.
 import { z } from 'zod';
 import { reasonSchema } from './reason.ts';
 import {
@@ -13,12 +13,18 @@ import {
   textSchema,
 } from './schema.ts';
 
-/** The application inputs as the user wrote them. They are parsed later, once the files and the cluster can be read. */
+/**
+ * The `helm`, `apply` and related inputs as the user wrote them. They are parsed later, once the files and the cluster
+ * can be read.
+ */
 export interface ApplicationSpec {
   /** The arguments of the `helm` input. They may contain secrets. */
   readonly helm: string | null;
   readonly apply: readonly string[];
-  /** The values of the `image` input. They also apply to the workloads in `followers` and the Jobs in `migrations`. */
+  /**
+   * The values of the `image` input. They also apply to the workloads in the `followers` input and the Jobs in the
+   * `migrations` input.
+   */
   readonly images: readonly string[];
   /** The workloads to update after the promotion, as `KIND/NAME` entries or as one label selector. */
   readonly followers: string | null;
@@ -29,8 +35,8 @@ export interface ApplicationSpec {
   /** The digest that identifies the release. It is set once the release's files have been read. */
   readonly digest?: string;
   /**
-   * The release digest of the same Helm chart, as the action's version at commit bbafa646 computed it. With it, a
-   * rollout that was started by that version is still recognised as the same release.
+   * The digest that this action computed for the same Helm chart at commit bbafa646. A rollout that was started by that
+   * version is recognised by this digest.
    */
   readonly earlierDigest?: string;
   /** True if the user set the `namespace` input. */
@@ -40,8 +46,8 @@ export interface ApplicationSpec {
 export const MAX_APPLICATION_CHANGES = 2_000;
 
 /**
- * A reference to one of the application's objects. A cluster-scoped object has the namespace ''. The name pattern is
- * loose because RBAC objects may have almost any name.
+ * A reference to an object that a release creates, changes or deletes. A cluster-scoped object has the namespace ''.
+ * The name pattern is loose because RBAC objects may have almost any name.
  */
 export const applicationRefSchema = z.object({
   apiVersion: textSchema,
@@ -56,11 +62,11 @@ const changeSchema = z.object({
   ref: applicationRefSchema,
   action: z.enum(['create', 'update', 'restart', 'delete']),
   /**
-   * When the change is applied. `before` is before the canary starts, and `canary` is as part of what the canary tests.
-   * `after` is after stable is updated, and `last` is once the workloads in `followers` are ready.
+   * When the change is applied. `before`: before the canary starts. `canary`: as part of the canary, which tests it.
+   * `after`: after stable is updated. `last`: once the workloads in the `followers` input are ready.
    */
   when: z.enum(['before', 'canary', 'after', 'last']),
-  /** The images to set on a workload that is listed in `followers`. */
+  /** The images to set on a workload that the `followers` input lists for updating after the promotion. */
   images: z.array(containerImageSchema).max(100).exactOptional(),
 });
 export type ApplicationChange = Infer<typeof changeSchema>;
@@ -69,7 +75,7 @@ const configCopySchema = z.object({
   kind: z.enum(['ConfigMap', 'Secret']),
   /** The name of the original ConfigMap or Secret. */
   name: objectNameSchema,
-  /** The name of the copy that the canary's pods read. */
+  /** The name of the ConfigMap's or Secret's copy, which the canary's pods read. */
   copy: objectNameSchema,
 });
 /**
@@ -90,17 +96,17 @@ const migrationSchema = z.object({
   /** When the migration runs. Helm's post-upgrade hooks run `after` the upgrade. */
   when: z.enum(['before', 'after']),
   /**
-   * Identifies this execution of the migration, and is written to an annotation on its Job or hook. If the object
-   * already exists with this value, the migration is not run again.
+   * The ID of this execution of the migration, written to an annotation on its Job or hook. If the object already
+   * exists with this ID, the migration is not run again.
    */
   mark: textSchema,
-  /** True if an object left behind by an earlier release is deleted before the migration is created. */
+  /** True if a Job or Helm hook left behind by an earlier release is deleted before the migration creates it again. */
   replaces: z.boolean(),
   /** The results after which the migration's object is deleted, as a Helm hook's delete policy requests. */
   deleteOn: z.array(z.enum(['succeeded', 'failed'])).max(2),
   /**
-   * The migration Job's `ttlSecondsAfterFinished`. It is set on the Job only after the Job's result has been saved, so
-   * that Kubernetes cannot delete the Job before then.
+   * The migration Job's `ttlSecondsAfterFinished`. It is set only after the Job's result has been saved, so that
+   * Kubernetes cannot delete the Job too early.
    */
   ttl: countSchema.exactOptional(),
   /** The time limit of a Helm hook, which is Helm's `--timeout`. Unset for other migrations. */
@@ -110,7 +116,7 @@ const migrationSchema = z.object({
 export type PlannedMigration = Infer<typeof migrationSchema>;
 
 export const applicationSchema = z.object({
-  /** The input with which the application is released. */
+  /** The input that defines the released objects. */
   via: z.enum(['helm', 'apply', 'followers']),
   /**
    * The digest of the release's files and inputs. A later workflow job whose files have a different digest does not
@@ -139,8 +145,8 @@ export const applicationSchema = z.object({
       revision: countSchema,
       rollbackTo: countSchema.exactOptional(),
       /**
-       * True if the Helm chart contains the route or the autoscaler. The rollout then undoes its changes to both before
-       * Helm runs, because Helm would overwrite the canary weights or fail on them.
+       * True if the Helm chart contains the route or the autoscaler. The rollout then restores both before Helm runs,
+       * because Helm would overwrite the canary weights or fail on them.
        */
       ownsRoute: flagSchema,
       /** True if Helm uses server-side apply for this release. */
@@ -151,8 +157,8 @@ export const applicationSchema = z.object({
        */
       hasGenerated: flagSchema,
       /**
-       * True if one of the chart's hooks may hold data, such as a volume, that would be lost if Helm deleted the hook.
-       * Helm then gets `--no-hooks`, and the action runs the hooks itself.
+       * True if a hook of the chart may hold data, such as a volume, that deleting it would destroy. Helm then gets
+       * `--no-hooks`, and the action runs the hooks itself.
        */
       guardsHooks: flagSchema,
       /**
@@ -167,8 +173,8 @@ export type PlannedApplication = Infer<typeof applicationSchema>;
 
 export const applicationProgressSchema = z.object({
   /**
-   * The start time of each task of the release, such as a migration or the Helm upgrade, by task key. A task is
-   * recorded only if a run that takes over must know that it has started.
+   * The start time of each task, such as a migration or the Helm upgrade, by task key. A task is recorded only if a
+   * workflow job that resumes the rollout needs to know that it started.
    */
   started: z.record(textSchema, instantSchema),
   /** The keys of the tasks that have finished. */
@@ -180,12 +186,15 @@ export type ApplicationProgress = Infer<typeof applicationProgressSchema>;
 
 export const NO_APPLICATION_PROGRESS: ApplicationProgress = { started: {}, done: [] };
 
-/** The steps of an application's release. `promote` and `revert` run before stable's pod template is written. */
+/**
+ * The phases of a release with the `helm`, `apply` or `followers` input. `promote` and `revert` run before stable's pod
+ * template is written.
+ */
 export type ApplicationStep = 'prepare' | 'promote' | 'revert' | 'finish' | 'clean-up';
 
 /**
- * The objects in which a Helm chart generates values, such as random passwords, as they were first rendered. They are
- * stored in a Secret, not in the rollout state.
+ * The first rendering of each object in which a Helm chart generates values, such as random passwords. These are stored
+ * in a Secret, not in the rollout state.
  */
 export const generatedDocumentsSchema = z.array(
   z.object({
@@ -210,8 +219,8 @@ export const releaseRecordSchema = z.object({
 export type ReleaseRecord = Infer<typeof releaseRecordSchema>;
 
 /**
- * Describes the application's changes for the user, with one line for each point of the rollout at which changes are
- * applied.
+ * Describes the objects that a release changes and the migrations that it runs, with one line for each phase of the
+ * rollout.
  */
 export const describeApplicationChanges = ({ changes, migrations, copies }: PlannedApplication): readonly string[] => {
   const describeChanges = (phases: readonly ApplicationChange['when'][]): readonly string[] =>

@@ -9,13 +9,16 @@ export const plannedProviderSchema = z.object({
   bucketMs: pollIntervalSchema,
   /** How long after its end a time bucket is treated as complete. */
   delayMs: durationSchema,
-  /** The number of API requests that one poll of all the provider's metrics costs. */
+  /** The number of API requests needed to poll all of this provider's metrics once. */
   requests: countSchema,
 });
 /** The settings of a metric's provider that are saved in the plan. */
 export type PlannedProvider = Infer<typeof plannedProviderSchema>;
 
-/** The time buckets of a metrics provider. Buckets start at multiples of their length, counted from the Unix epoch. */
+/**
+ * The fixed time intervals (buckets) in which a metrics provider aggregates data. Buckets start at multiples of their
+ * length, counted from the Unix epoch.
+ */
 export type TimeBuckets = Pick<PlannedProvider, 'bucketMs' | 'delayMs'>;
 
 /** Returns the start of the time bucket that contains `at`. */

@@ -34,9 +34,10 @@ export type SmokeOutcome =
   | { readonly kind: 'unasked'; readonly code: ReasonCode; readonly why: string };
 
 /**
- * Accepts a workflow's file name in `.github/workflows`, or the workspace path of a Job manifest. A workflow's name may
- * not contain a slash or backslash, because it is used in URLs. A Job's path always contains a slash, and can be
- * checked more loosely because it is only compared and displayed.
+ * Accepts a workflow's file name in `.github/workflows`, or the workspace path of a Job manifest.
+ *
+ * A workflow's name may not contain a slash or backslash, because it is used in URLs. A Job's path must contain a
+ * slash. It is checked more loosely, because it is only compared and displayed.
  */
 const workflowFileSchema = z.string().regex(/^[^/\\\p{C}]{1,200}\.ya?ml$|^(?=.*\/)\P{C}{1,202}$/u);
 
@@ -46,7 +47,8 @@ export const plannedWorkflowSchema = z.object({
   /** The time limit from requesting the check until it ends, including any time that it spends waiting. */
   withinMs: durationSchema,
   /**
-   * When the check runs. `start` runs it once before the canary gets users, and `weights` runs it again at each weight.
+   * When the workflow or Job check runs. With `start`, it runs once before the canary gets user traffic. With
+   * `weights`, it also runs at each weight.
    */
   at: z.enum(['start', 'weights']),
   /** The branch or tag that the workflow runs on. It is '' for a Job. */
@@ -61,7 +63,7 @@ export type WorkflowCheck = Omit<PlannedWorkflow, 'ref'>;
 export interface JobCheck extends WorkflowCheck {
   /**
    * The Job manifest, with placeholders. It is never saved in the rollout state. Otherwise anyone who can edit the
-   * state ConfigMap could change the manifest, and have any pod run as any ServiceAccount.
+   * state ConfigMap could run any pod as any ServiceAccount.
    */
   readonly manifest: Json;
 }
@@ -94,8 +96,8 @@ export const requestedCheckSchema = z.object({
   /** The index of the step that the check tests, or -1 for a check that must pass before the canary gets users. */
   step: z.number().int().min(-1),
   /**
-   * When the check was requested. When another workflow job takes over the rollout, this time moves forward by the
-   * period in which no job polled the check, so that the gap does not count towards the check's time limit.
+   * When the workflow or Job check was requested. After a takeover by another workflow job, this time moves forward by
+   * the gap in polling. The gap then does not count towards the check's time limit.
    */
   askedAt: instantSchema,
   /** When the check reached its final state, or null until then. */

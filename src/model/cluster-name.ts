@@ -2,9 +2,8 @@ const MAX_CLUSTER_NAME_LENGTH = 63;
 const CLUSTER_NAME_PATTERN = /^[A-Za-z0-9](?:[A-Za-z0-9._/-]*[A-Za-z0-9])?$/;
 
 /**
- * True if the text may be used as a cluster's name in reports. The name appears in headlines, in a hidden line of a
- * pull request comment and in the name of a commit status. The names that cloud providers give to clusters and contexts
- * are accepted.
+ * True if the text is a valid cluster name for reports. The names that cloud providers give to clusters and contexts
+ * are accepted. The name appears in headlines, in commit status names and in a hidden line of the pull request comment.
  */
 export const isClusterName = (text: string): boolean =>
   text.length <= MAX_CLUSTER_NAME_LENGTH && CLUSTER_NAME_PATTERN.test(text);

@@ -3,8 +3,8 @@ import type { Rollout } from './rollout.ts';
 import type { Traffic } from './traffic.ts';
 
 /**
- * True if the header or cookie rule that routes requests to the new version selects real users (the `match` input), and
- * not testers (the `preview` input).
+ * True if the header or cookie that routes to the new version selects real users (the `match` input). False if it
+ * selects testers (the `preview` input), or if there is none.
  */
 export const hasMatchCohort = ({ preview }: Pick<Target, 'preview'>): boolean => preview?.match === true;
 
@@ -23,8 +23,8 @@ export const hasCanaryUsers = ({ plan }: Pick<Rollout, 'plan'>, { canary, cohort
   canary > 0 || (cohort !== null && hasMatchCohort(plan.target));
 
 /**
- * True while the requests counted for the canary come from the users that the `match` input selects by header or
- * cookie. That lasts from the step for those users until the next weight is written.
+ * True while the canary's request counts come from the users whom the `match` input selects by header or cookie. This
+ * lasts from the start of the `match` step until the next weight is set.
  */
 export const isCountingCohortTraffic = ({ plan, steps }: Pick<Rollout, 'plan' | 'steps'>): boolean =>
   plan.steps[steps.length - 1]?.match === true;

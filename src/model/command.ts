@@ -22,7 +22,8 @@ export interface RolloutCommand {
 }
 
 /**
- * A command that was applied or rejected. Recording it ensures that it takes effect only once, whichever run reads it.
+ * A command that was applied or rejected. It is recorded so that it takes effect only once, even if several workflow
+ * runs read it.
  */
 export interface RecordedCommand extends RolloutCommand {
   readonly at: Ms;
@@ -33,8 +34,8 @@ export interface RecordedCommand extends RolloutCommand {
 }
 
 const getWorkflowStepKey = ({ order, step }: RunAttempt): string | null =>
-  // A command from a pull request comment needs no workflow step in its id, because its own id is already the same in
-  // every run attempt.
+  // A command from a pull request comment already has the same id in every run attempt. Its id therefore needs no
+  // workflow step.
   order === undefined || order.trigger === 'issue_comment' ? null : `${order.number}-${step}`;
 
 /**

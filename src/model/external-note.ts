@@ -7,7 +7,7 @@ import type { StepRecord } from './rollout.ts';
 
 /**
  * A pod template annotation that identifies a release. Flagger and Argo Rollouts copy it to the objects that they
- * create, which shows which release a status refers to.
+ * create, so it shows which release their status refers to.
  */
 export const REVISION_ANNOTATION = `${ANNOTATION_PREFIX}revision`;
 /**
@@ -16,7 +16,7 @@ export const REVISION_ANNOTATION = `${ANNOTATION_PREFIX}revision`;
  */
 export const RELEASE_NOTE_ANNOTATION = `${ANNOTATION_PREFIX}release`;
 
-/** The version whose release by Flagger or Argo Rollouts the action follows. */
+/** The version that Flagger or Argo Rollouts is releasing, while this action watches. */
 export interface FollowedRevision {
   readonly images: readonly ContainerImage[];
   /** The value of the revision annotation. If null, the pod template has none, and the images identify the revision. */
@@ -27,8 +27,8 @@ export interface FollowedRevision {
    */
   readonly baseline: Readonly<Record<string, string>>;
   /**
-   * True if the new pod template was already applied when the action first read the controller's status (`baseline`).
-   * That status may then describe this revision instead of the previous one.
+   * True if the new pod template was already applied when the action first read the Flagger or Argo Rollouts status
+   * (`baseline`). That status may then describe this revision instead of the previous one.
    */
   readonly wasThere: boolean;
 }
@@ -46,20 +46,19 @@ export interface ReleaseNote
   readonly revision: FollowedRevision;
   readonly startedAt: Ms;
   /**
-   * When the last job that followed the release ended. It is null while a job follows the release, or if that job was
-   * lost.
+   * When the last workflow job that watched the release ended. Null while a job is watching, or if that job was lost.
    */
   readonly leftAt: Ms | null;
-  /** The steps that had been observed when the last job stopped following the release. */
+  /** The steps that had been observed when the last workflow job stopped watching the release. */
   readonly steps: readonly StepRecord[];
   /**
-   * A fingerprint of the release's status (phase, step and so on) as it was last reported to the pull request. A sweep
+   * A fingerprint of the release's phase, step and other status, as last reported to the pull request. `command: sweep`
    * reports again only if the fingerprint has changed.
    */
   readonly told: string;
-  /** The number of sweeps that failed to report the end of the release to GitHub. */
+  /** The number of `command: sweep` runs that failed to report the end of the release to GitHub. */
   readonly tries: number;
-  /** The notifiers' state for the next job, in the same form as `Rollout.memos`. */
+  /** The state that each notification target needs in the next workflow job, in the same form as `Rollout.memos`. */
   readonly memos?: Readonly<Record<string, string>>;
 }
 
@@ -74,8 +73,8 @@ export const pickNotifierState = (note: ReleaseNote | null): Pick<ReleaseNote, '
 const MAX_RECORDED_COMMANDS = 50;
 
 /**
- * Adds the commands that other jobs have recorded in the meantime to this job's record of the release. If one command
- * is recorded both as accepted and as rejected, the rejection wins, because it is the later information.
+ * Adds the commands that other workflow jobs have recorded to this job's record of the release. If a command is
+ * recorded as both accepted and rejected, the rejection wins, because it is the later information.
  */
 export const withMergedCommands = (note: ReleaseNote, { asked, stop }: ReleaseCommands): ReleaseNote => {
   const commands = [...note.asked, ...asked];

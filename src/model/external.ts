@@ -10,7 +10,7 @@ export interface PlannedController {
   readonly object: ObjectRef;
 }
 
-/** A check that the external controller runs itself. Its text fields are untrusted. */
+/** A check that Flagger or Argo Rollouts runs itself. Its text fields are untrusted. */
 export interface ControllerCheck {
   readonly name: string;
   readonly verdict: 'pass' | 'pending' | 'held' | 'failed' | 'ignored';
@@ -19,7 +19,7 @@ export interface ControllerCheck {
   readonly explanation: string;
 }
 
-/** The current status of one revision, as the external controller reports it. */
+/** The current status of one revision, as Flagger or Argo Rollouts reports it. */
 export interface ExternalReleaseStatus {
   /**
    * The phase of the release. `unnoticed` means that the controller's status still describes the previous revision.
@@ -41,23 +41,23 @@ export interface ExternalReleaseStatus {
   readonly weight: BasisPoints | null;
   readonly wait: 'paused' | 'approval' | null;
   /**
-   * A clause that describes what Flagger or Argo Rollouts is doing or waiting for. It is null if the release's phase
-   * says it all. The text is untrusted.
+   * Describes what Flagger or Argo Rollouts is doing or waiting for. Null if there is nothing to add to `phase`. The
+   * text is untrusted.
    */
   readonly doing: string | null;
   readonly reason: Reason | null;
   readonly checks: readonly ControllerCheck[];
 }
 
-/** The extra information that a report needs about a release which an external controller runs. */
+/** The extra information that a report needs about a release run by Flagger or Argo Rollouts. */
 export interface FollowedReleaseState {
   /** The controller's latest status. */
   readonly standing: ExternalReleaseStatus;
   /** The commands that the controller would accept at the moment. */
   readonly commands: readonly CommandName[];
   /**
-   * True if a job was already polling the release shortly before the controller reported this status. If false, it is
-   * unknown which steps the release went through in between.
+   * True if a workflow job was already polling the release shortly before Flagger or Argo Rollouts reported this
+   * status. If false, steps may have passed unobserved.
    */
   readonly wasWatched: boolean;
 }
@@ -67,8 +67,8 @@ export interface ReleaseCommands {
   /** The commands that were sent, each with the reason if it was rejected. */
   readonly asked: readonly RecordedCommand[];
   /**
-   * Why the release must be aborted, or null. While this is set, every job that polls the release sends the abort
-   * again, until Flagger or Argo Rollouts has acted on it.
+   * Why the release must be aborted, or null. While this is set, each workflow job that polls the release repeats the
+   * abort until Flagger or Argo Rollouts acts on it.
    */
   readonly stop: Reason | null;
 }

@@ -1,16 +1,17 @@
-// Types for the power analysis and the A/A backtest of a plan. src/analysis computes both from stable's history.
+// Types for a plan's statistical power analysis and A/A backtest. src/analysis computes both from stable's metrics
+// before the rollout.
 import type { BasisPoints, Ms } from '../util/units.ts';
 
 /** Estimates from stable's history how often a plan would raise a false alarm, and which regressions it can detect. */
 export interface Forecast {
-  /** The length of the history that was queried. */
+  /** How far back stable's metrics were queried. */
   readonly askedMs: Ms;
-  /** The metrics that use the sequential test, in the plan's order. */
+  /** A forecast for each metric that is analysed with the sequential statistical test, in the plan's order. */
   readonly metrics: readonly MetricForecast[];
   /** The A/A backtest, or null if no metric has any history. */
   readonly placebo: Backtest | null;
   /**
-   * Suggested changes to the plan. They are computed for one metric only: the first that can fail the rollout and has
+   * Suggested changes to the plan. They are computed only for the first metric that can fail the rollout and has
    * historical data for stable.
    */
   readonly advice: readonly ForecastAdvice[];
@@ -20,9 +21,9 @@ export type MetricForecast = { readonly name: string; readonly dryRun: boolean }
   | {
       readonly kind: 'unknown';
       /**
-       * Why the metric has no forecast. `empty` means that the provider has no samples, and `idle` that there were no
-       * requests. `bounds` means that none of a latency histogram's bounds is analysed. `error` carries the provider's
-       * message, which is untrusted text.
+       * Why the metric has no forecast. `empty`: the provider has no samples. `idle`: there were no requests. `bounds`:
+       * none of a latency histogram's bucket boundaries is analysed. `error`: the query failed, and `message` is the
+       * provider's untrusted text.
        */
       readonly why:
         | { readonly kind: 'empty' | 'idle' | 'bounds' }
@@ -42,7 +43,7 @@ export interface MetricPowerAnalysis {
   readonly requestsPerSecond: number;
   /**
    * Stable's failure rates before the rollout. An error metric has one rate, whose `bound` is null. A latency metric
-   * has one for each analysed histogram bucket boundary (in `unit`): the share of requests that were slower than it.
+   * has one rate per analysed histogram bucket boundary (in `unit`), and counts slower requests as failures.
    */
   readonly rates: readonly HistoricalFailureRate[];
   readonly unit: string | null;
@@ -90,8 +91,8 @@ export interface TotalFailureCost {
   readonly ms: Ms;
   readonly requests: number;
   /**
-   * The number of requests that fail before a completely broken canary is detected, in the worst case that the next
-   * scrape comes as late as possible.
+   * The number of requests that fail before a completely broken canary is detected, if the next scrape comes as late as
+   * possible.
    */
   readonly mostRequests: number;
 }
@@ -108,7 +109,10 @@ export type Backtest =
       /** The number of stable pods. Each of them plays the canary in turn. */
       readonly pods: number;
       readonly windowMs: Ms;
-      /** The number of A/A runs: one for each combination of a time window and a pod that had data in it. */
+      /**
+       * The number of A/A runs in the backtest. There is one run for each pod in each time window in which that pod had
+       * data.
+       */
       readonly releases: number;
       readonly rolledBack: number;
       /** The number of A/A runs in which a suspicious metric extended a step, without a rollback. */
@@ -116,8 +120,8 @@ export type Backtest =
       /** For each metric, the number of A/A runs in which it failed. Dry-run metrics are included. */
       readonly byMetric: Readonly<Record<string, number>>;
       /**
-       * Settings that would have reduced the false positive rate to 1 in 30 or less. The list is empty unless the rate
-       * was higher.
+       * Settings that would have reduced the backtest's false positive rate to 1 in 30 or less. Empty if the rate is
+       * already that low.
        */
       readonly remedies: readonly BacktestRemedy[];
     };
@@ -132,8 +136,8 @@ export type BacktestRemedy = { readonly rolledBack: number } & (
 /** A suggested change that lets the plan detect smaller regressions, or lowers the cost of a bad release. */
 export type ForecastAdvice =
   /**
-   * Suggests a different first weight. `now` and `better` are the time and the requests until a canary that fails every
-   * request is detected, with the current and with the suggested weight.
+   * Suggests a different first weight. `now` and `better` give the time and requests needed to detect a canary that
+   * fails every request. `now` is for the current weight, and `better` for the suggested one.
    */
   | {
       readonly kind: 'first-weight';
@@ -142,8 +146,8 @@ export type ForecastAdvice =
       readonly better: TotalFailureCost;
     }
   /**
-   * Suggests multiplying every interval by `times`. `now` and `better` are the smallest regression that is detected
-   * with 90% power before and after the change. `now` is null if there is none.
+   * Suggests multiplying every step's interval by `times`. `now` is the smallest regression that is currently detected
+   * with 90% power, or null if there is none. `better` is the same figure after the change.
    */
   | {
       readonly kind: 'interval';

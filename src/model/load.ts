@@ -16,7 +16,7 @@ export const isSafeHttpMethod = (method: LoadMethod): boolean => method === 'GET
 export const MAX_LOAD_REQUESTS = 10;
 /**
  * The maximum number of generated requests per second to each version, summed over all `load` entries. With the pod
- * proxy, the requests for both versions pass through the API server, which therefore handles twice this rate.
+ * proxy, the API server handles twice this rate, because it carries the requests for both versions.
  */
 export const MAX_LOAD_RATE = { proxy: 25, url: 100 } as const;
 /** Generated requests are sent and compared in rounds of this length. */
@@ -47,7 +47,7 @@ export const sumRequestRates = (requests: readonly { readonly rate: number }[]):
 
 /**
  * The part of the `load` configuration that is saved in the rollout state. The URL, headers and bodies are left out,
- * because they can be secret, and people without access to those secrets may be able to read the state.
+ * because they may be secret and more people may be able to read the state.
  */
 export const plannedLoadSchema = z
   .object({
@@ -114,13 +114,13 @@ export interface LoadResult {
 }
 
 /**
- * One round of generated requests. The round is passed to the analysis only after all its requests have ended, so that
- * a request that times out is compared with those that were sent at the same time.
+ * The results of one second of generated requests. They are analysed only after all have ended, so that a request that
+ * times out is compared with those sent at the same time.
  */
 export interface LoadRound {
   readonly at: Ms;
   readonly results: readonly LoadResult[];
-  /** Why some requests could not be sent, or null if all were sent. */
+  /** Why some generated requests could not be sent, or null if all were sent. */
   readonly trouble: string | null;
 }
 
@@ -147,11 +147,11 @@ export const formatLoadMetricName = (signal: LoadSignal): string => `load: ${sig
 const recentValuesSchema = z.array(countSchema).max(100);
 
 const requestStateSchema = z.object({
-  /** The evidence that the canary's responses fail more often than stable's. */
+  /** The statistical evidence that the canary's responses fail more often than stable's. */
   errors: evidenceSchema,
-  /** The evidence that the canary's responses are too slow more often than stable's. */
+  /** The statistical evidence that the canary's responses are too slow more often than stable's. */
   latency: evidenceSchema,
-  /** The evidence that the canary's response bodies are too small more often than stable's. */
+  /** The statistical evidence that the canary's response bodies are too small more often than stable's. */
   size: evidenceSchema,
   /** The latencies in ms of stable's latest successful responses. */
   times: recentValuesSchema,
@@ -165,9 +165,11 @@ export type RequestState = Infer<typeof requestStateSchema>;
 export const loadStateSchema = z.object({
   /** The analysis of each entry of the plan's `load.requests`, in the same order. */
   requests: z.array(requestStateSchema).max(MAX_LOAD_REQUESTS),
-  /** The number of rounds of generated requests that have been analysed. */
+  /** The number of one-second rounds of generated requests that have been analysed. */
   rounds: countSchema,
-  /** The start of the latest round in which the canary returned a successful response. */
+  /**
+   * The start of the latest one-second round of generated requests in which the canary returned a successful response.
+   */
   answeredAt: instantSchema.nullable(),
   /**
    * After the canary has looked worse than stable on generated requests, the rollout waits for more responses until

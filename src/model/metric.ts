@@ -25,10 +25,7 @@ const requestCountsSchema = z.object({ requests: countSchema, failures: countSch
  */
 export type RequestCounts = Infer<typeof requestCountsSchema>;
 
-/**
- * The number of requests that stable served although the route sent it no traffic, and the length of the period in
- * which they were counted.
- */
+/** The requests that stable served although the route sent it no traffic, and how long they were counted for. */
 export const bypassCountSchema = z.object({ requests: z.number().min(0), ms: elapsedSchema });
 
 // A list of log-likelihood ratios. The maximum length is high because the list can hold a separate set of ratios for
@@ -37,27 +34,27 @@ const logRatiosSchema = z.array(z.number().finite()).max(10_000);
 
 const riskDifferenceSchema = z.object({ weight: countSchema, sum: z.number().finite() });
 /**
- * The difference in error rate between the version under test (normally the canary) and the version that it is compared
- * with. The difference is `sum / weight`, where `weight` is the effective sample size.
+ * The difference in error rate between the version under test (normally the canary) and the other version. The
+ * difference is `sum / weight`, where `weight` is the effective sample size.
  */
 export type RiskDifference = Infer<typeof riskDifferenceSchema>;
 
 const evidenceStartSchema = z.object({
-  /** The step from which this evidence was accumulated. */
+  /** The index of the step since which this statistical evidence of a regression has been accumulated. */
   step: countSchema,
   /** The log-likelihood ratios, one for each regression size that the sequential test considers. */
   logs: logRatiosSchema,
-  /** The requests and failures of the version under test since the start of `step`. */
+  /** The requests and failures of the version under test (normally the canary) since the start of `step`. */
   subject: requestCountsSchema,
-  /** The requests and failures of the reference version since the start of `step`. */
+  /** The requests and failures of the reference version (normally stable) since the start of `step`. */
   reference: requestCountsSchema,
   /**
-   * The difference between the versions' error rates since the start of `step`. The backstop test uses it to roll back
-   * obvious failures from the raw counts alone. Unset in a state that an earlier version of the action saved.
+   * The difference between the versions' error rates since the start of `step`. A fallback test uses it to roll back
+   * obvious failures from the raw counts alone. Unset if an earlier version of the action saved the state.
    */
   difference: riskDifferenceSchema.exactOptional(),
 });
-/** The evidence for a regression that begins at a given step, accumulated from that step on. */
+/** The statistical evidence that a regression began at a given step, accumulated from that step on. */
 export type EvidenceStart = Infer<typeof evidenceStartSchema>;
 
 export const evidenceSchema = z.object({
@@ -67,13 +64,13 @@ export const evidenceSchema = z.object({
    */
   starts: z.array(evidenceStartSchema).max(1000),
   /**
-   * For each version, the log-likelihood ratios that its error rate is above the metric's `ceiling` rather than at most
-   * that. They are in the order of `starts`, and are empty if the metric has no ceiling.
+   * For each version, the log-likelihood ratios for the hypothesis that its error rate exceeds the metric's `ceiling`.
+   * They are in the order of `starts`. The lists are empty if the metric has no ceiling.
    */
   ceiling: z.object({ subject: logRatiosSchema, reference: logRatiosSchema }),
   /**
-   * The log-likelihood ratios that the error rate is above the metric's `floor`, below which the canary is never rolled
-   * back. They are in the order of `starts`, and are empty if the metric has no floor.
+   * The log-likelihood ratios for the hypothesis that the error rate exceeds the metric's `floor`, in the order of
+   * `starts`. Below its floor, the canary is never rolled back. Empty if the metric has no floor.
    */
   floor: logRatiosSchema,
   /**
@@ -81,14 +78,19 @@ export const evidenceSchema = z.object({
    * each tested multiple N.
    */
   safe: logRatiosSchema,
-  /** The total requests and failures of the version under test that the evidence is based on. */
+  /**
+   * The total requests and failures of the version under test (normally the canary) that the statistical test has
+   * counted.
+   */
   subject: requestCountsSchema,
-  /** The total requests and failures of the reference version that the evidence is based on. */
+  /**
+   * The total requests and failures of the reference version (normally stable) that the statistical test has counted.
+   */
   reference: requestCountsSchema,
 });
 /**
- * The statistical evidence that the version under test (the subject, normally the canary) fails too often compared with
- * the other version (the reference).
+ * The statistical evidence that the version under test (`subject`, normally the canary) fails more often than the other
+ * version (`reference`).
  *
  * The test compares each version's share of the failures with its share of the requests, as a mixture of likelihood
  * ratios. The result is valid at every poll, under any weights, and during incidents that affect both versions. See
@@ -109,11 +111,12 @@ const dispersionSumsSchema = z.object({
 export type DispersionSums = Infer<typeof dispersionSumsSchema>;
 
 const dispersionViewSchema = z.object({
-  /** The sums for estimating how bursty failures are, over the time blocks that have ended. */
+  /** The sums for estimating how bursty failures are. They cover the fixed-length time windows that have ended. */
   split: dispersionSumsSchema,
   /**
-   * `block` is the index of the current time block. `open` has that block's requests and failures so far, by pod or by
-   * shorter time block. These counts are added to the sums in `split` before the state is saved.
+   * Failures are counted in fixed-length time windows, and `block` is the index of the current one. `open` holds that
+   * window's requests and failures so far, by pod or by shorter window. These counts are added to `split` before the
+   * state is saved.
    */
   block: z.number(),
   open: widenSchemaType<readonly (readonly [key: string, tally: RequestCounts])[]>(z.tuple([])),
@@ -121,16 +124,19 @@ const dispersionViewSchema = z.object({
 export type DispersionView = Infer<typeof dispersionViewSchema>;
 
 const overdispersionSchema = z.object({
-  /** The current dispersion factor, by which the log-likelihood ratios are divided. */
+  /**
+   * The current dispersion factor. The log-likelihood ratios are divided by it, to allow for failures that come in
+   * bursts.
+   */
   phi: z.number().min(1),
   /**
-   * The failures of the reference version (normally stable), grouped in several ways to estimate how bursty they are:
-   * by pod or by time, in short or long time blocks.
+   * The failures of the reference version (normally stable), grouped in several ways to estimate how bursty they are.
+   * They are grouped by pod or by time, in short or long time windows.
    */
   views: z.array(dispersionViewSchema).max(10),
   /**
-   * `failures` counts the failed requests of the version under test, and `bursts` the pod scrapes that contained at
-   * least one of them. Their ratio is the mean burst size.
+   * `failures` counts the failed requests of the version under test (normally the canary). `bursts` counts the pod
+   * scrapes that showed at least one failure. Their ratio is the mean burst size.
    */
   failures: countSchema,
   bursts: countSchema,
@@ -167,13 +173,13 @@ const streamSchema = z.object({
    */
   bound: z.number().finite().nullable(),
   /**
-   * Counter increases that wait for data from the other version, so that both are compared over the same period. A
-   * value is null until that version has reported an increase.
+   * Each version's counter increases that are not analysed yet, because the other version has no data for the same
+   * period. A value is null until that version has reported an increase.
    */
   pending: buildPerVersionSchema(requestCountsSchema.nullable()),
   /** Each version's requests and failures over the whole rollout. */
   total: buildPerVersionSchema(requestCountsSchema),
-  /** The state of the sequential test that compares both versions on this kind of bad request (failed, or too slow). */
+  /** The state of the sequential test that compares how often the two versions' requests fail or are too slow. */
   evidence: evidenceSchema,
   /**
    * The burstiness of failures, as learnt during the rollout. If unset, the dispersion factor from the plan applies.
@@ -181,8 +187,8 @@ const streamSchema = z.object({
   clumps: overdispersionSchema.exactOptional(),
 });
 /**
- * The counts and evidence for one kind of bad request: either failed requests, or requests slower than one latency
- * bound.
+ * The counts and statistical evidence for one kind of bad request: failed requests, or requests slower than one latency
+ * threshold.
  */
 export type EvidenceStream = Infer<typeof streamSchema>;
 
@@ -231,8 +237,8 @@ const trafficCountsSchema = z.object({
   until: instantSchema,
   steps: z.array(stepTrafficSchema).max(100),
   /**
-   * The period since the canary last served users. `ms` is its length, and `due` the number of requests that the canary
-   * should have received at its weight. `answered` counts the few stray requests, such as probes, that it did serve.
+   * The period since the canary last served users. `ms` is its length. `due` is the number of requests that the canary
+   * should have received at its weight. `answered` counts the stray requests, such as probes, that it did serve.
    */
   silence: z.object({ ms: elapsedSchema, due: countSchema, answered: countSchema }),
 });
@@ -240,8 +246,8 @@ export type TrafficCounts = Infer<typeof trafficCountsSchema>;
 
 const latencyProfilesSchema = z.object({
   /**
-   * The request counts by latency, weighted towards recent requests: the counts decay exponentially, and were last
-   * updated at `at`.
+   * The request counts by latency, with exponential decay so that recent requests count more. They were last updated at
+   * `at`.
    */
   recent: routeCountsSchema,
   at: instantSchema,
@@ -255,8 +261,8 @@ export type LatencyProfiles = Infer<typeof latencyProfilesSchema>;
 
 const warmUpSchema = z.object({ since: instantSchema, pods: countSchema, requests: countSchema });
 /**
- * When the version under test last got new pods, how many pods were ready then, and how many requests it has served
- * since.
+ * When the version under test (normally the canary) last got new pods, how many were ready, and its request count since
+ * then.
  */
 export type WarmUp = Infer<typeof warmUpSchema>;
 
@@ -264,8 +270,8 @@ const uncountedErrorsSchema = z.object({
   /** The number of 5xx responses in the `requests` series. */
   errors: countSchema,
   /**
-   * The number of failures that the metric's `failures` selector counted in the same period as the 5xx responses in
-   * `errors`. It applies if that selector reads a different Prometheus metric than `requests`.
+   * The failures that the metric's `failures` selector counted while the 5xx responses in `errors` were counted. It
+   * applies if that selector reads a different Prometheus metric than `requests`.
    */
   counted: countSchema,
   /** The timestamp of the newest sample that was read. */
@@ -286,11 +292,14 @@ export const metricStateSchema = z.object({
   /** The number of failures of each canary pod that had any, for at most 50 pods. */
   failuresByPod: z.record(z.string().max(253), countSchema),
   /**
-   * The pods whose counters decreased, until a poll of the pods shows whether they restarted. The list is always saved
-   * empty.
+   * The pods whose counters decreased. Each stays here until a poll of the pods shows whether it restarted. The list is
+   * always saved empty.
    */
   doubts: widenSchemaType<readonly SuspectedCounterReset[]>(z.tuple([])),
-  /** The version under test. It is the canary until the point of no return, and then the updated stable. */
+  /**
+   * The version under test. It is the canary until automatic rollback is no longer available, and then the updated
+   * stable.
+   */
   subject: z.enum(['stable', 'canary']),
   /** For a dry-run metric, when it would first have rolled the release back, and why. */
   wouldHave: z.object({ at: instantSchema, step: z.number().int().min(-1), explanation: textSchema }).nullable(),
@@ -306,14 +315,13 @@ export const metricStateSchema = z.object({
   /** The number of scrapes that the canary's measured share of the traffic (`share`) is based on. */
   shareScrapes: countSchema,
   /**
-   * For each version, the length of the period in which the requests in `share` were counted. The two periods differ,
-   * because each pod is scraped at its own time. Unset if an earlier version of the action began the step.
+   * For each version, how long the requests in `share` were counted for. The two durations differ, because each pod is
+   * scraped at its own time. Unset if an earlier version of the action began the step.
    */
   shareMs: buildPerVersionSchema(elapsedSchema).optional(),
   /**
-   * Requests that are not yet included in the measured traffic share (`share`), which needs both versions counted over
-   * the same period. They wait here while one version's counters have dropped, and are added once no counts are
-   * missing. This field is not saved.
+   * Requests that are not yet included in the measured traffic share (`share`), because one version's counters have
+   * dropped. They are added once both versions are counted over the same period. This field is not saved.
    */
   unshared: widenSchemaType<PendingShareCounts>(
     z.object({ stable: z.literal(0), canary: z.literal(0), scrapes: z.literal(0) }),
@@ -357,22 +365,21 @@ export const metricStateSchema = z.object({
   traffic: trafficCountsSchema.optional(),
   /**
    * Set if both versions are doing far worse than stable did before the rollout. Only a preset's metrics are checked
-   * for this. `index` is the entry of `streams` that shows it.
+   * for this. `index` identifies the affected error rate or latency threshold in `streams`.
    */
   degraded: z.object({ since: instantSchema, at: instantSchema, index: indexSchema, ratio: countSchema }).optional(),
   /** The latency of both versions by HTTP route. Only a latency metric records it. */
   latency: latencyProfilesSchema.optional(),
-  /** How far the version under test has warmed up since it last got new pods. */
+  /** How far the version under test (normally the canary) has warmed up since it last got new pods. */
   warmUp: warmUpSchema.optional(),
   /**
-   * The last sample read from each counter series, keyed by version, selector and series id. The next increase is
-   * computed from it. This field is not saved, so after a resume the first sample of each series again serves only as a
-   * starting point.
+   * The last sample of each counter series, from which the next increase is computed. The key is the version, selector
+   * and series id. This field is not saved, so a resumed rollout counts from its first new sample.
    */
   cursors: z.record(z.string(), z.tuple([instantSchema, z.number()])),
   /**
-   * Each pod's restart fingerprint (`VersionStatus.lives`) when its counters were last read, keyed by version and pod.
-   * This field is not saved.
+   * For each pod, a fingerprint that changes when a container restarts (`VersionStatus.lives`), as of the last read of
+   * its counters. The key is the version and pod. This field is not saved.
    */
   lives: z.record(z.string(), z.string()),
 });
@@ -386,14 +393,14 @@ export interface MetricState extends Infer<typeof metricStateSchema> {
 }
 
 /**
- * A scrape of the version under test (normally the canary) whose comparison is still provisional. Not all scrape
- * targets of the other version have reported data for the same period yet.
+ * A scrape of the version under test (normally the canary) that is compared only provisionally. Some of the other
+ * version's scrape targets have not reported data for the same period yet.
  */
 export interface OpenReading extends ScrapeReading {
   readonly step: number;
   /**
-   * How far the pod had warmed up at this scrape. That decides whether the scrape is included in the latency counts
-   * that leave out the warm-up (`started` and `warm`).
+   * How far the pod had warmed up at this scrape. The latency counts `started` and `warm` use it to leave out scrapes
+   * from the warm-up.
    */
   readonly warmth: 'cold' | 'started' | 'warm';
 }
@@ -406,13 +413,13 @@ export interface RecentReadings {
   readonly readings: Readonly<Record<VersionRole, readonly ScrapeReading[]>>;
   readonly open: readonly OpenReading[];
   /**
-   * The scrapes of the version under test that cannot be compared yet, because the other version has no scrape for the
-   * same period. They are a subset of `open`.
+   * The scrapes of the version under test (normally the canary) for whose period the other version has no scrape yet.
+   * They are a subset of `open`.
    */
   readonly uncovered: readonly ScrapeReading[];
   /**
-   * The comparison of both versions without the scrapes that count only provisionally (`open`). It is null while those
-   * scrapes contribute nothing.
+   * The comparison of canary and stable without the provisional scrapes in `open`, which still await the other
+   * version's data. Null while those scrapes contribute nothing.
    */
   readonly settled: ComparisonState | null;
 }

@@ -82,7 +82,7 @@ export interface Activity {
 
 /**
  * A finished phase, step or other part of a release's timeline. Its start time and its parent's start time
- * (`withinFrom`) distinguish it from others of the same name.
+ * (`withinFrom`) distinguish it from other parts with the same name.
  */
 export interface TimelineSpan extends Activity {
   readonly from: Ms;

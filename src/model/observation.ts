@@ -80,8 +80,8 @@ export const observationSchema = z.object({
   /** Why the route's traffic split cannot be interpreted, or null if it can. */
   trafficProblem: textSchema.nullable(),
   /**
-   * The field manager that last wrote the rollout's fields in the route, if that was another client. The text is
-   * untrusted.
+   * The field manager of another client, if that client was the last to write the route fields that the rollout
+   * manages. The text is untrusted.
    */
   changedBy: textSchema.nullable(),
   /** True if the route already has the desired traffic split, so that applying it would write nothing. */
@@ -89,8 +89,8 @@ export const observationSchema = z.object({
   /** How far the router has confirmed the desired traffic split. */
   verification: verificationSchema.nullable(),
   /**
-   * The progress of the workload operation that the rollout is waiting for, such as starting the canary or updating
-   * stable. While the watchdog Job starts, it is that Job's progress.
+   * The progress of the operation that the rollout is waiting for, such as starting the canary, updating stable or
+   * starting the watchdog Job.
    */
   progress: progressSchema.nullable(),
   /** True if the route's fields are as they were before the rollout. */

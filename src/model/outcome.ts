@@ -35,8 +35,8 @@ export type RunOutcome =
       readonly findings: readonly Finding[];
     }
   /**
-   * The outcome of `status`, of `sweep`, and of a command that was handed to the job which is running the rollout.
-   * `failed` is true if a sweep could not recover a rollout.
+   * The outcome of `command: status`, of `command: sweep`, or of a command sent to the job that runs the rollout.
+   * `failed` is true if `sweep` could not recover an orphaned rollout.
    */
   | {
       readonly kind: 'accepted';
@@ -70,11 +70,14 @@ export interface FirstRelease {
   readonly findings: readonly Finding[];
   /** With the status `planned`, the RBAC Role that the release needs, as YAML. */
   readonly role: string | null;
-  /** Set if a whole application is released without a canary, whether for the first time or later. */
+  /**
+   * Set if a release with the `helm`, `apply` or `followers` input runs without a canary. It need not be the first
+   * release.
+   */
   readonly application?: PlannedApplication;
 }
 
-/** A rollout in progress, as `status` and `sweep` list it. */
+/** A rollout in progress, as the `status` and `sweep` commands list it. */
 export interface RolloutEntry {
   readonly namespace: string;
   readonly deployment: string;
@@ -83,9 +86,9 @@ export interface RolloutEntry {
   readonly lock: 'held' | 'free';
   /** The URL of the workflow run that holds the lock, or that held it last. */
   readonly runUrl: string | null;
-  /** A sentence that explains what a sweep did with the rollout, or why it did nothing. */
+  /** A sentence that explains what `command: sweep` did with the rollout, or why it did nothing. */
   readonly note: string | null;
-  /** True if a sweep could not recover the rollout. */
+  /** True if `command: sweep` could not recover the orphaned rollout. */
   readonly failed: boolean;
 }
 
@@ -121,8 +124,8 @@ export interface PlanDetails {
 }
 
 /**
- * The most pods that run at the same time, with their total CPU requests in cores and memory requests in bytes. A value
- * is null if the pods do not request that resource.
+ * The peak number of pods, with their total CPU requests in cores and memory requests in bytes. `cpu` or `memory` is
+ * null if the pods do not request that resource.
  */
 export interface PeakResources {
   readonly pods: number;

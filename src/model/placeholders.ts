@@ -77,8 +77,8 @@ const escapePromqlValue = (value: string, context: QuoteContext): string => {
  * Replaces every known placeholder in a PromQL query with its value. Unknown placeholders are left unchanged.
  *
  * Inside `"…"` and `'…'`, the value's backslashes, quotes and line breaks are escaped. Elsewhere the value is inserted
- * as it is. Outside of quotes, as in `[{{window}}]`, it must be a duration or a plain name, and inside backticks it
- * must contain no backtick. Any other value throws, because it would change the query's structure.
+ * as it is. Outside of quotes, as in `[{{window}}]`, it must be a duration or a plain name. Inside backticks, it must
+ * not contain a backtick. Any other value throws, because it would change the query's structure.
  *
  * The caller must escape regular expressions. A Kubernetes name (`a-z`, `0-9`, `-`, `.`) has no character that could
  * end a string.

@@ -1,5 +1,5 @@
-// The plan of a rollout and its schema. The action creates and patches the objects that a saved plan lists, so the
-// schema accepts only objects that a rollout may write.
+// The plan of a rollout and its schema. The schema accepts only objects that a rollout may write, because the action
+// creates and patches whatever a saved plan lists.
 
 import { z } from 'zod';
 import { COPIED_RESOURCE_KINDS } from '../kube/objects/copied-kinds.ts';
@@ -52,14 +52,14 @@ const copiedResourceSchema = z.object({
     'is not a resource that is copied for the canary',
   ),
   /**
-   * The manifest of the canary's copy of a user's object, such as a NetworkPolicy. It does not include the rollout's
-   * fencing token annotations.
+   * The manifest of the canary's copy of a user's object, such as a NetworkPolicy. It lacks the annotations that record
+   * which rollout and run own the object.
    */
   body: jsonSchema,
 });
 export type CopiedResource = Infer<typeof copiedResourceSchema>;
 
-/** The fields of each kind of autoscaler that a rollout may pin. */
+/** The fields of each kind of autoscaler that a rollout may set to a fixed value while it runs. */
 const PINNABLE_FIELDS: readonly (readonly [ResourceKind, paths: readonly string[]])[] = [
   [HORIZONTAL_POD_AUTOSCALER, ['/spec/minReplicas', '/spec/maxReplicas']],
   [SCALED_OBJECT, ['/metadata/annotations/autoscaling.keda.sh~1paused']],
@@ -69,15 +69,15 @@ const isPinnableField = (ref: ResourceKind, path: string): boolean =>
 
 const fieldValueSchema = widenSchemaType<Json>(z.union([textSchema, countSchema, z.null()]));
 const pinnedFieldSchema = z.object({
-  /** The JSON Pointer to the pinned field. */
+  /** The JSON Pointer to the autoscaler field that the rollout sets to a fixed value. */
   path: textSchema,
   /** The field's value before the rollout, or null if the field was absent. */
   was: fieldValueSchema,
-  /** The value that the field is pinned to during the rollout. A value of null means that the field is absent. */
+  /** The fixed value of the autoscaler field during the rollout. Null means that the field is absent. */
   held: fieldValueSchema,
   /**
-   * Lower values that the rollout pinned this autoscaler field to before the load grew. The field still has one of them
-   * until the new value is written, so they count as the rollout's own values.
+   * Lower values that the rollout gave this autoscaler field before the load grew. They are not treated as an outside
+   * change, because the field keeps one of them until the new value is written.
    */
   earlier: z.array(countSchema).max(10_000).exactOptional(),
 });
@@ -90,7 +90,7 @@ const autoscalerSchema = z
     ({ ref, fields }) => fields.every(({ path }) => isPinnableField(ref, path)),
     'has a field that the action never pins',
   );
-/** Stable's autoscaler, with the fields that are pinned during the rollout. */
+/** Stable's autoscaler, with the fields that are set to fixed values during the rollout. */
 export type PinnedAutoscaler = Infer<typeof autoscalerSchema>;
 
 const previewPodSchema = z.object({
@@ -109,8 +109,8 @@ const previewSchema = z.object({
   /** The header or cookie that selects the requests. */
   cohort: cohortSchema,
   /**
-   * True if the cohort consists of real users, who get the canary for one step. Unset for testers, who get the new
-   * version during the whole rollout.
+   * True if the header or cookie selects real users, who get the canary for one step. Unset if it selects testers, who
+   * get the new version during the whole rollout.
    */
   match: flagSchema,
   /**
@@ -136,7 +136,7 @@ const existingCanarySchema = z.object({
    */
   arms: textSchema,
 });
-/** The state before the rollout of a canary Deployment that the user provides (`canary-deployment`). */
+/** The original state of a canary Deployment that the user provides with the `canary-deployment` input. */
 export type ExistingCanary = Infer<typeof existingCanarySchema>;
 
 const subsetsSchema = z.object({
@@ -148,8 +148,8 @@ const subsetsSchema = z.object({
   labels: stringMapSchema,
 });
 /**
- * The subsets that routes use to divide a Service's pods, as in an Istio DestinationRule, grouped by whether they
- * select stable's pods. A subset in neither list selects both stable's pods and others.
+ * The subsets into which routes divide a Service's pods, as in an Istio DestinationRule. They are grouped by whether
+ * they select stable's pods. A subset in neither list selects both stable's pods and others.
  */
 export type ServiceSubsets = Infer<typeof subsetsSchema>;
 
@@ -172,7 +172,10 @@ const revisionStrategySchema = z.object({
 export type RevisionStrategy = Infer<typeof revisionStrategySchema>;
 
 const targetFieldsSchema = z.object({
-  /** The id of the rollout. It is also the value of the fencing token that the rollback patch tests on each object. */
+  /**
+   * The id of the rollout. It is written to an annotation on each object, and the rollback patch applies only while
+   * that annotation matches.
+   */
   rolloutId: z.string().regex(/^[A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?$/),
   namespace: objectNameSchema,
   /** The name of stable's workload. */
@@ -219,7 +222,10 @@ const targetFieldsSchema = z.object({
    * deleted after them.
    */
   companions: z.array(copiedResourceSchema).max(100),
-  /** Stable's autoscaler, which is pinned during the rollout. It is null if no autoscaler is pinned. */
+  /**
+   * Stable's autoscaler, whose scaling is restricted during the rollout. Null if the rollout does not restrict an
+   * autoscaler.
+   */
   autoscaler: autoscalerSchema.nullable(),
   /**
    * Stable's HorizontalPodAutoscaler, if the rollout can leave its `minReplicas` unchanged at the start. If the load
@@ -235,8 +241,8 @@ const targetFieldsSchema = z.object({
    */
   pair: existingCanarySchema.nullable(),
   /**
-   * Set if the Service selects other pods besides stable's, and the routes tell them apart by subset, as with an Istio
-   * DestinationRule. Unset if the Service selects only stable's pods.
+   * Set if the Service also selects pods that are not stable's. The routes then distinguish them by subset, as with an
+   * Istio DestinationRule.
    */
   subsets: subsetsSchema.exactOptional(),
   /**
@@ -249,7 +255,7 @@ const targetFieldsSchema = z.object({
    * stable, so no pods are updated and no traffic shifts back. Unset if stable is a Deployment that gets updated.
    */
   succeeds: revisionStrategySchema.exactOptional(),
-  /** The other objects of the application, if it is released with `helm`, `apply` or `followers`. */
+  /** The objects other than the Deployment that are released with the `helm`, `apply` or `followers` input. */
   application: applicationSchema.exactOptional(),
   /** The annotations for every object that the rollout creates: the run URL and the commit. */
   annotations: stringMapSchema,
@@ -258,7 +264,7 @@ const targetFieldsSchema = z.object({
 type CommonTargetFields = Omit<Infer<typeof targetFieldsSchema>, 'pair' | 'succeeds'>;
 
 /**
- * The two fields that determine the kind of workload: `pair` for a canary Deployment that the user provides, and
+ * The two fields that determine the kind of workload. `pair` is set for a canary Deployment that the user provides, and
  * `succeeds` for a workload with revisions. At most one is set. The saved state has no separate field for the kind.
  */
 type WorkloadKindFields =
@@ -294,7 +300,9 @@ const plannedStepSchema = z.object({
   approval: z.boolean(),
   /** The share of requests that is mirrored to the canary. Unset if the step mirrors nothing. */
   mirror: basisPointsSchema.exactOptional(),
-  /** True if only the `match` cohort is routed to the canary during this step. */
+  /**
+   * True if only the users whom the `match` input selects by header or cookie are routed to the canary in this step.
+   */
   match: flagSchema,
 });
 export type PlannedStep = Infer<typeof plannedStepSchema>;
@@ -310,9 +318,10 @@ const runSchema = z.object({
   /** The only pull request whose comments may send commands to the rollout. */
   pullRequest: countSchema.nullable(),
   /**
-   * The cluster's name, so that every run uses the same name in its reports. Unset if the cluster has no name. The
-   * schema is looser than the input's validation on purpose: a later version of the action may allow more names, and
-   * this version must still be able to finish its rollouts.
+   * The cluster's name, saved so that every run uses the same name in its reports. Unset if the cluster has no name.
+   *
+   * The schema is deliberately looser than the input's validation. A later version of the action may allow more names,
+   * and this version must still be able to finish its rollouts.
    */
   cluster: z.string().min(1).max(100).exactOptional(),
   /**
@@ -362,8 +371,8 @@ const timingsSchema = z.object({
   /** The time between two queries of the metrics that count requests. */
   sampleMs: pollIntervalSchema,
   /**
-   * The length of four scrape intervals. It is the query window outside of steps. During a step, the window grows with
-   * the time at the current weight, up to the step's interval or this length, whichever is longer.
+   * The minimum window of a metrics query, which is four scrape intervals. This window is used outside of steps. During
+   * a step, the window grows with the time at the current weight, up to the step's interval if that is longer.
    */
   minWindowMs: durationSchema,
   /** How long each step is analysed when traffic shifts back to the updated stable. */
@@ -402,7 +411,7 @@ const calibrationSchema = z.object({
    * order, except that an SLO's boundary comes first. The list is empty for an error metric.
    */
   bounds: z.array(z.number().finite()).max(50),
-  /** This metric's weight in the combined evidence of all metrics that can fail the rollout. */
+  /** This metric's weighting in the combined statistical evidence of all metrics that can fail the rollout. */
   part: ratioSchema,
   /** Stable's request rate and error rate before the rollout, or null if there was no history. */
   history: historySchema.nullable(),
@@ -421,13 +430,13 @@ const analysisSchema = z.object({
   /** The minimum number of canary requests that a step needs. */
   minRequests: countSchema,
   /**
-   * True if a step may end with fewer than `minRequests` canary requests when traffic is low. The canary must then
-   * reach that number over all steps, before the last one ends. If unset, each step waits for that many requests.
+   * True if a step may end with fewer than `minRequests` canary requests when traffic is low. The total over all steps
+   * must then reach that number before the last step ends. If unset, each step waits for that many requests.
    */
   carriesOver: flagSchema,
   /**
-   * Before promotion, the evidence must rule out that the canary is this many times worse than stable. If null, no such
-   * evidence is required.
+   * Before promotion, the statistical evidence must rule out that the canary is this many times worse than stable. Null
+   * if promotion has no such requirement.
    */
   requireEvidence: oddsSchema.nullable(),
   /** The warm-up period. A pod's requests are not analysed for this long after the pod is first seen. */
@@ -444,7 +453,7 @@ const analysisSchema = z.object({
 });
 /**
  * The settings that turn the statistical evidence into a verdict on the canary. They are fixed before the canary's
- * first request, because the test's limit on false positives only holds if they do not depend on the data.
+ * first request, because choosing them from the data would invalidate the limit on false positives.
  */
 export type PlannedAnalysis = Infer<typeof analysisSchema>;
 
@@ -512,11 +521,14 @@ export const planSchema = z.object({
 
 /** Everything that a rollout will do, as plain data that can be printed, compared, dry-run and saved. */
 export interface Plan extends Infer<typeof planSchema> {
-  /** The external controller that runs the release. Unset if this action runs it. This field is not saved. */
+  /**
+   * The controller (Flagger or Argo Rollouts) that runs the release. Unset if this action runs it. This field is not
+   * saved.
+   */
   readonly engine?: PlannedController;
   /**
-   * True if the Helm chart contains the route or the autoscaler. Pre-flight checks need this before the plan has its
-   * `application` field, where the same fact is saved as `application.helm.ownsRoute`.
+   * True if the Helm chart contains the route or the autoscaler. It duplicates `application.helm.ownsRoute`, because
+   * pre-flight checks need it before `application` is set.
    */
   readonly yieldsToHelm?: true;
 }

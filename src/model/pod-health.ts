@@ -83,9 +83,9 @@ export const readPodHealth = (pods: readonly KubeObject[]): readonly PodHealth[]
     .map((pod) => {
       const { metadata, status } = asBuiltInKind('Pod', pod);
       const containers = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];
-      // The `ContainersReady` condition is used in preference to `Ready`, so that a lost node does not look like a
-      // failing readiness probe. Losing a node clears only the `Ready` condition of its pods (Kubernetes 1.36.3,
-      // `MarkPodsNotReady` in pkg/controller/util/node/controller_utils.go).
+      // `ContainersReady` is preferred to `Ready`, so that a lost node does not look like a failing readiness probe.
+      // Losing a node clears only the `Ready` condition of its pods (Kubernetes 1.36.3, `MarkPodsNotReady` in
+      // pkg/controller/util/node/controller_utils.go).
       const readyCondition = findStatusCondition(status, 'ContainersReady') ?? findStatusCondition(status, 'Ready');
       return {
         name: metadata.name,

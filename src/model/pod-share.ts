@@ -58,8 +58,8 @@ export const toReplicaSteps = (
 };
 
 /**
- * Returns a message if even a single canary pod would get more than twice the traffic that the first weight asks for,
- * or null otherwise. The message states how many stable pods that weight needs.
+ * Returns a message if a single canary pod would get more than twice the first weight's share of traffic, or null
+ * otherwise. The message states how many stable pods that weight needs.
  */
 export const findCoarseFirstWeightProblem = (firstWeight: BasisPoints, stablePods: number): string | null => {
   const minCanaryPods = countCanaryPodsForWeight(1, stablePods) ?? 1;

@@ -42,7 +42,7 @@ export const podsStateSchema = z.object({
   isDue: z.boolean(),
   stable: podFailureCountsSchema,
   canary: podFailureCountsSchema,
-  /** The evidence that the canary's pods restart or become unready more often than stable's. */
+  /** The statistical evidence that the canary's pods restart or become unready more often than stable's. */
   evidence: evidenceSchema,
 });
 export type PodsState = Infer<typeof podsStateSchema>;

@@ -21,8 +21,8 @@ export type ProviderSettings = Readonly<Record<string, string>>;
 export interface ProviderSetting {
   readonly example: string;
   /**
-   * The pattern that the setting's value must match. The value is inserted into URLs and queries unescaped, so the
-   * pattern must not allow any character that has a special meaning in them.
+   * The pattern that the setting's value must match. It must not allow characters with a special meaning in URLs or
+   * queries, because the value is inserted there unescaped.
    */
   readonly form: RegExp;
   /** The default value. If unset, the setting is required. A default of '' makes it optional. */
@@ -57,8 +57,8 @@ export interface ProviderKind extends TimeBuckets {
   /** The HTTP headers that the provider requires on every request. */
   readonly headers?: readonly string[];
   /**
-   * How to log in to the metrics provider. `cloud` is the cloud whose credentials it uses. `service` (for AWS) and
-   * `resource` (for Azure) name what the credentials are for, if that cannot be derived from the URL.
+   * How to log in to the metrics provider. `cloud` is the cloud whose credentials it uses. `service` is the AWS service
+   * name and `resource` the Azure resource, if they cannot be derived from the URL.
    */
   readonly login?: {
     readonly cloud?: 'aws' | 'google' | 'azure';

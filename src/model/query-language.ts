@@ -13,8 +13,9 @@ export interface QueryLanguage {
   /** How the language writes regular expressions. Unset if it has none. */
   readonly pattern?: {
     /**
-     * Matches the query text before a placeholder if the placeholder is inside a regular expression. The last capture
-     * group is the part of that regular expression before the placeholder.
+     * A regular expression that is tested on the query text before a placeholder. It matches if the placeholder is
+     * inside one of the query's own regular expressions. Its last capture group is that expression's text up to the
+     * placeholder.
      */
     readonly within: RegExp;
     /**
@@ -34,8 +35,8 @@ export interface QueryLanguage {
    */
   readonly partly?: RegExp;
   /**
-   * Matches the query text before a `{{…}}` that belongs to the query language's own templates, such as LogQL's
-   * `line_format`, and is not a placeholder. Quoted strings in that text have been replaced with `_` characters.
+   * Matches the query text before a `{{…}}` that is the query language's own template syntax, as in LogQL's
+   * `line_format`. Quoted strings in that text have been replaced with `_` characters.
    */
   readonly templates?: RegExp;
   /** True if the language supports the `{{target-group}}` placeholder. */
@@ -137,7 +138,7 @@ export const findPlaceholderError = (language: QueryLanguage, text: string, use:
 
 /**
  * Returns a warning if a placeholder probably does not have the intended effect at its position in the query, or null.
- * The query is not fully parsed, so the guess may be wrong and is never an error.
+ * This is only a warning, because the query is not fully parsed.
  */
 export const findPlaceholderWarning = (language: QueryLanguage, text: string, use: PlaceholderUse): string | null => {
   const { before, after, isQuoted, pattern } = getPlaceholderContext(language, text, use);
@@ -161,8 +162,9 @@ export const findPlaceholderWarning = (language: QueryLanguage, text: string, us
 };
 
 /**
- * The characters that a placeholder's value may contain: one pattern for Kubernetes names and AWS target groups, and
- * one for the regular expression of `{{pods}}`. None of them can end a quoted string in any query language.
+ * The characters allowed in a placeholder's value. The first pattern is for Kubernetes names and AWS target groups, and
+ * the second for the regular expression of `{{pods}}`. No allowed character can end a quoted string in any query
+ * language.
  */
 const SAFE_NAME_PATTERN = /^[\w./-]*$/;
 const SAFE_PODS_REGEX_PATTERN = /^[\w.()|[\]{}-]+$/;

@@ -18,8 +18,8 @@ export interface ScrapeReading {
   readonly to: Ms;
   readonly requests: number;
   /**
-   * The number of bad requests between the two scrapes. An error metric has one entry, for failed requests. A latency
-   * metric has one for each analysed histogram bucket boundary, for the requests that were slower.
+   * The number of bad requests between two scrapes. An error metric has one entry, for failed requests. A latency
+   * metric has one entry per analysed histogram bucket boundary, for the requests that were slower.
    */
   readonly failures: readonly number[];
   readonly counts: RouteCounts;

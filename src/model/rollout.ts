@@ -139,8 +139,8 @@ const stageSchema = z.object({
     z.object({ kind: z.literal('done'), at: instantSchema }),
   ]),
   /**
-   * True if the last poll of the cluster reflects this stage: it started after the stage began, and after the stage's
-   * write got a response. This is tracked by the order of events, not by comparing timestamps.
+   * True if the last poll of the cluster started after this stage began, and after the stage's write got a response.
+   * This is tracked by the order of events, not by comparing timestamps.
    */
   isSeen: z.boolean().default(false),
   /** How often the stage's write has failed or had to be repeated. */
@@ -156,8 +156,8 @@ const stageSchema = z.object({
   /** The part of the step's interval that has elapsed, excluding waits. */
   heldMs: elapsedSchema,
   /**
-   * The time up to which the step's elapsed time (`heldMs`) has been counted. In a stage that runs an application's
-   * tasks, such as a Helm upgrade, it is the time at which they last reported a result.
+   * The time up to which the step's elapsed time (`heldMs`) has been counted. In a stage that runs tasks such as a Helm
+   * upgrade, it is when those tasks last reported a result.
    */
   countedUntil: instantSchema,
 });
@@ -197,8 +197,8 @@ export type WorkloadStage =
 export type WriteIntent =
   | { readonly kind: 'claim' }
   /**
-   * Writes this run's fencing token on the rollout's objects, but not the token that the rollback patch tests. It is
-   * used when a run takes over past the point of no return, where rollback must stay disabled.
+   * Annotates the rollout's objects as owned by this run, but omits the annotation that the rollback patch requires. A
+   * run uses this when it takes over a rollout whose automatic rollback must stay disabled.
    */
   | { readonly kind: 'hold' }
   /** Starts the watchdog Job, which returns traffic to stable if the runner dies. */
@@ -209,8 +209,8 @@ export type WriteIntent =
   | { readonly kind: 'way-back' }
   | { readonly kind: 'last-resort' }
   /**
-   * Removes the fencing tokens that the rollback patch tests, starting with the canary Service's, so that the patch can
-   * no longer apply. This is the point of no return.
+   * Removes the annotations that the rollback patch requires, starting with the canary Service's. From then on,
+   * automatic rollback is no longer available.
    */
   | { readonly kind: 'commit' }
   | { readonly kind: 'restore-route' }
@@ -314,8 +314,8 @@ export const rolloutSchema = z.object({
   /** The reasons why the rollout is waiting at the moment. */
   waits: z.array(waitSchema).max(1000),
   /**
-   * The total time by which steps were extended because a metric looked worse for the canary without failing. The total
-   * has a limit.
+   * The total time by which steps were extended because the canary's metrics looked worse than stable's, without
+   * failing. This total is capped.
    */
   suspectedMs: elapsedSchema,
   /** The time up to which the extension of steps by suspicious metrics (`suspectedMs`) has been counted. */
@@ -327,8 +327,8 @@ export const rolloutSchema = z.object({
   /** When the last poll of the cluster finished, whether or not it succeeded. */
   lookedAt: instantSchema,
   /**
-   * When the rollout passed the point of no return, by requesting the removal of the fencing tokens that the rollback
-   * patch needs. From then on, traffic is never returned automatically to a version without ready endpoints.
+   * When automatic rollback was given up, by requesting the removal of the annotations that the rollback patch
+   * requires. From then on, traffic is never returned automatically to a version without ready endpoints.
    */
   committedAt: instantSchema.nullable(),
   startedAt: instantSchema,
@@ -384,8 +384,8 @@ export const rolloutSchema = z.object({
    */
   held: z.object({ since: instantSchema, until: instantSchema }).nullable().exactOptional(),
   /**
-   * Why the rollout halted past the point of no return. It is set only while a later job is working on that halted
-   * rollout.
+   * Why the rollout halted after automatic rollback had become unavailable. It is set only while a later workflow job
+   * is working on that halted rollout.
    */
   haltedBy: reasonSchema.exactOptional(),
   /** The image digests that the canary analysis began with. Unset until a canary pod has been seen ready. */
@@ -393,8 +393,8 @@ export const rolloutSchema = z.object({
   /** When the raised `minReplicas` of stable's autoscaler must be written. Unset if no such write is pending. */
   resizeAt: instantSchema.exactOptional(),
   /**
-   * True while a promotion is being undone past the point of no return. Traffic returns to stable, which runs the old
-   * version. Nothing is analysed, and the rollout ends as rolled back.
+   * True while a promotion is being undone after automatic rollback had become unavailable. Traffic returns to stable,
+   * which runs the old version. Nothing is analysed, and the rollout ends as rolled back.
    */
   undoes: z.boolean(),
   /**
@@ -418,8 +418,8 @@ export const rolloutSchema = z.object({
   /** The workflow and Job checks that were requested, oldest first. Unset if there were none. */
   workflows: z.array(requestedCheckSchema).max(1000).exactOptional(),
   /**
-   * The notifiers' state for the next job: which notifications were sent, and where each message is. Unset if no
-   * notifications are configured.
+   * The notification state for the next workflow job: which notifications were sent, and where each message is. Unset
+   * if no notifications are configured.
    */
   memos: z.record(textSchema, textSchema).exactOptional(),
   /** The analysis of the generated requests. Unset until the first ones have been sent. */
@@ -427,8 +427,8 @@ export const rolloutSchema = z.object({
   /** The restarts and failing probes of both versions. Unset until the pods have been read. */
   pods: podsStateSchema.exactOptional(),
   /**
-   * The progress of the tasks, such as a Helm upgrade or a migration, that release the rest of the application. Unset
-   * until a task has run.
+   * The progress of tasks such as a Helm upgrade or a migration, in a release with the `helm`, `apply` or `followers`
+   * input. Unset until a task has run.
    */
   application: applicationProgressSchema.exactOptional(),
   /**
@@ -450,7 +450,7 @@ export const rolloutSchema = z.object({
 });
 
 export interface Rollout extends Infer<typeof rolloutSchema> {
-  /** The latest status from the external controller, if the plan has one. This field is not saved. */
+  /** The latest status from Flagger or Argo Rollouts, if one of them runs the release. This field is not saved. */
   readonly followed?: FollowedReleaseState;
 }
 
@@ -459,8 +459,8 @@ export type UnanalysedPeriod = Rollout['unwatched'][number];
 // --- events and effects -----------------------------------------------------
 
 /**
- * The result of running some of the tasks that release the rest of an application, such as a Helm upgrade. The
- * remaining tasks run once this progress has been saved.
+ * The result of running some of a release's tasks, such as a Helm upgrade or a migration. The remaining tasks run once
+ * this progress has been saved.
  */
 export interface ApplicationAdvance {
   readonly progress: ApplicationProgress;
@@ -474,8 +474,8 @@ export interface ApplicationAdvance {
 export type WriteOutcome =
   | { readonly kind: 'done'; readonly notes: readonly string[]; readonly advanced?: ApplicationAdvance }
   /**
-   * The write was rejected. `final` is true if a retry cannot help, for example because the fencing token is gone, the
-   * request is invalid or an RBAC permission is missing.
+   * The write was rejected. `final` is true if a retry cannot help. Examples are an invalid request, a missing RBAC
+   * permission, or an object that has lost the rollout's ownership annotation.
    */
   | { readonly kind: 'refused'; readonly code: ReasonCode; readonly reason: string; readonly final: boolean }
   | { readonly kind: 'failed'; readonly code: ReasonCode; readonly reason: string };
@@ -501,8 +501,8 @@ export type RolloutEvent = { readonly now: Ms } & (
 );
 
 /**
- * An action that the state machine asks the reconciler to perform, such as a write, a poll or a timer. Each effect is
- * started once, and ends with the event that carries its id.
+ * An operation that the state machine asks the reconciler to perform, such as a write, a poll or a timer. Each effect
+ * is started once, and ends with the event that carries its id.
  */
 export type Effect = { readonly id: number; readonly since: Ms } & (
   | {
@@ -510,8 +510,9 @@ export type Effect = { readonly id: number; readonly since: Ms } & (
       readonly intent: WriteIntent;
       readonly lane: 'forward' | 'way-back';
       /**
-       * True if the stage ended while this write was in flight. Such a write may land after the rollback patch and undo
-       * it, so during a rollback the patch is sent again once this write gets its response.
+       * True if the rollout moved to another stage while this write was in flight. The write could then land after the
+       * rollback patch and undo it. During a rollback, the patch is therefore sent again once this write gets its
+       * response.
        */
       readonly superseded: boolean;
     }
@@ -527,7 +528,7 @@ export type Effect = { readonly id: number; readonly since: Ms } & (
   | { readonly kind: 'resize'; readonly replicas: number }
   /** Runs the smoke tests from the `checks` input against the canary. */
   | { readonly kind: 'smoke' }
-  /** Sends one round of generated requests. `share` is the canary's share of them, from 0 to 1. */
+  /** Sends one second's worth of generated requests. `share` is the canary's share of them, from 0 to 1. */
   | { readonly kind: 'load'; readonly share: number }
   /** Starts, finds, polls or cancels the run of a workflow check. */
   | { readonly kind: 'workflow'; readonly file: string; readonly step: number; readonly cancels: boolean }

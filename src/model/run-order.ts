@@ -1,8 +1,8 @@
 // Determines which workflow run a rollout belongs to, and which of two runs is newer.
 
 /**
- * A run's position among the runs of its workflow. A run triggered by `workflow_run` takes the position of the run that
- * triggered it, such as a build. Its own run number only shows which build finished first, not which one is newer.
+ * A run's position among the runs of its workflow. A run triggered by `workflow_run` takes the position of the
+ * triggering run, such as a build. Its own run number would only show which build finished first, not which is newer.
  */
 export interface RunOrder {
   /**
@@ -36,7 +36,10 @@ export const pickRunAttempt = ({ order, attempt = 1, step = '' }: RunAttempt): R
 
 const getTriggerEventName = ({ trigger }: RunOrder): string => trigger.split(' ')[0] ?? '';
 
-/** Returns how many runs later than `other` the given run is, or null if the two cannot be compared. */
+/**
+ * Returns the difference between two workflow runs' numbers, which is positive if the first run is newer. Returns null
+ * if they cannot be compared.
+ */
 const computeRunDistance = ({ order }: RunAttempt, { order: otherOrder }: RunAttempt): number | null =>
   order !== undefined && order.workflow === otherOrder?.workflow ? order.number - otherOrder.number : null;
 
@@ -66,9 +69,9 @@ export const classifyRunOrder = (run: RunAttempt, other: RunAttempt): 'in-order'
 const VERSION_EVENTS: ReadonlySet<string> = new Set(['push', 'merge_group', 'release']);
 
 /**
- * True if a command from a job of workflow run `run` must not act on the rollout that run `owner` started, because it
- * is meant for another rollout. That is possible only if both runs have the same workflow and event. Commands from
- * other workflows, from comments and from later manual dispatches act on whichever rollout is in progress.
+ * True if a command from workflow run `run` is meant for a different rollout than the one that run `owner` started.
+ * That is possible only if both runs have the same workflow and event. Commands from other workflows, from comments and
+ * from later manual dispatches act on whichever rollout is in progress.
  */
 export const isCommandForAnotherRollout = (run: RunAttempt, owner: RunAttempt): boolean => {
   const distance = computeRunDistance(run, owner) ?? 0;

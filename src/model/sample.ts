@@ -41,8 +41,8 @@ export type Sample = {
   readonly metric: string;
   readonly arm: VersionRole;
   /**
-   * True if the sample includes a direct scrape of the pods. The next poll then returns new data however soon it
-   * happens, because it scrapes them again.
+   * True if the sample includes a direct scrape of the pods. Every poll then returns new data, without waiting for a
+   * scrape interval.
    */
   readonly isAhead?: true;
   /** The recent generated requests, which the sample's counters may include. Unset if the plan has no `load`. */
@@ -72,7 +72,7 @@ export type Sample = {
 
 /**
  * A PromQL query whose ranges were shortened so that none starts before `at`, where the analysed period begins.
- * `earlier` has range selectors for the part that was cut off, to check whether it held any data.
+ * `earlier` has range selectors for the part that was cut off, to check whether that part held any data.
  */
 export interface ShortenedQuery {
   readonly query: string;
@@ -91,8 +91,9 @@ export type BoundQuery = {
   readonly pods: ListRef;
   readonly endpoint?: MetricEndpoint;
   /**
-   * Set if the query is for a metrics provider that reports counts in fixed time buckets. The placeholders are then not
-   * filled in yet: the provider inserts `values` itself, by the rules of its own query language.
+   * Set if the query is for a metrics provider that reports counts in fixed time buckets, such as CloudWatch. The
+   * placeholders are then still unfilled, and the provider's adapter inserts `values` by the rules of its query
+   * language.
    */
   readonly store?: PlannedProvider & { readonly values: Readonly<Record<Placeholder, string>> };
 } /** With `named`, the ids of the `requests` series are their label pairs as JSON, including `__name__`. */ & (
@@ -122,7 +123,7 @@ export type BoundQuery = {
       readonly needsTarget?: true;
       /**
        * True during a rollout if the query's `min` threshold is above 0. A success ratio whose numerator has no series
-       * is then reported as 0 and fails, instead of counting as missing data.
+       * then counts as 0 and fails, instead of counting as missing data.
        */
       readonly failsAtZero?: true;
       /** The thresholds that will apply to the canary. They are set for the pre-flight validation of the query. */

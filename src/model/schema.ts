@@ -1,6 +1,6 @@
 // Building blocks for the zod schemas of the saved state. Each saved type is derived from the schema next to it.
-// command.ts and run-order.ts must not import a schema, because they are part of the bundle that loads at startup, and
-// would pull zod into it.
+// command.ts and run-order.ts must not import a schema, because that would pull zod into the bundle that loads at
+// startup.
 import { z } from 'zod';
 import type { Json } from '../util/units.ts';
 

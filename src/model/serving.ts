@@ -5,9 +5,9 @@ import type { Rollout, VersionStatus } from './rollout.ts';
 import type { StableRequirement } from './traffic.ts';
 
 /**
- * True if the Helm chart contains the route or the autoscaler. A Helm upgrade writes all its objects at once, and would
- * overwrite the canary's weights or fail because of them.
+ * True if the Helm chart contains the route or the autoscaler.
  *
+ * A Helm upgrade writes all its objects at once, and would overwrite the canary's weights or fail because of them.
  * Before the upgrade, the rollout therefore returns traffic to stable, and restores the route and the autoscaler.
  * Stable then does an ordinary rolling update, and the canary stays as a fallback.
  */
@@ -28,7 +28,7 @@ export const findStableTrafficCause = (plan: Plan): StableTrafficCause | null =>
 export const isStableUpdatedUnderTraffic = (plan: Plan): boolean => findStableTrafficCause(plan) !== null;
 
 /**
- * Returns how the router fails while stable has no ready pod, if it is known to fail every request then, at any canary
+ * Describes the router's failure if it is known to fail every request while stable has no ready pod, at any canary
  * weight. Returns null if the router has no such limit, or if a controller setting may lift it.
  */
 export const findReadyStableRequirement = ({ abilities }: Plan): StableRequirement | null => {
@@ -48,8 +48,8 @@ export const countServingPods = (version: VersionStatus | null | undefined): num
   version == null || version.endpoints === 0 ? 0 : version.ready;
 
 /**
- * Returns how the router fails without a ready stable pod, if it has that limit and the last poll showed no such pod.
- * Even sending all traffic to the canary does not help users then. Returns null otherwise.
+ * Describes the router's failure if it needs a ready stable pod and the last poll showed none. Even sending all traffic
+ * to the canary does not help users then. Returns null otherwise.
  */
 export const findUnmetStableRequirement = ({ plan, observation }: Rollout): StableRequirement | null =>
   observation !== null && countServingPods(observation.stable) === 0 ? (plan.abilities.needsReadyStable ?? null) : null;

@@ -37,8 +37,8 @@ export const signalsSchema = z.object({
   /** The HTTP routes on which stable serves the most requests. */
   routes: z.array(textSchema).max(100),
   /**
-   * The kubelet probes whose requests are included in the request counters, and cannot be told apart from user requests
-   * by an HTTP route label.
+   * The kubelet probes that the request counters include, and that no HTTP route label distinguishes from user
+   * requests.
    */
   probes: z.array(countedProbeSchema).max(100),
   /**
@@ -47,8 +47,8 @@ export const signalsSchema = z.object({
    */
   scrapes: z.enum(['counted', 'not-counted', 'maybe']),
   /**
-   * Stable's usual ratio of failed requests before the rollout or, for a latency metric, its ratio of slow requests at
-   * each analysed histogram bucket boundary. The list is empty if there was no earlier data.
+   * Stable's usual ratio of failed requests before the rollout. For a latency metric, it is the ratio of slow requests
+   * at each analysed histogram bucket boundary. The list is empty if there was no earlier data.
    */
   baseline: z.array(z.number().min(0).max(1)).max(50),
 });

@@ -36,7 +36,10 @@ export interface Spec extends FollowedSpec {
   readonly images: readonly ImageChange[];
   /** The manifest with the new version's complete pod template, or null if only images are released. */
   readonly manifest: Manifest | null;
-  /** The inputs for releasing a whole application. If unset, only the Deployment is released. */
+  /**
+   * The `helm`, `apply` and related inputs, which release other objects together with the Deployment. If unset, only
+   * the Deployment is released.
+   */
   readonly application?: ApplicationSpec;
   /**
    * The objects of the Helm chart. It is set once a Helm release has been planned, for the pre-flight checks of its
@@ -104,7 +107,7 @@ export interface Spec extends FollowedSpec {
    */
   readonly preview?: Cohort;
   /**
-   * The header or cookie of the only users who get the canary during the step at weight 0. Unset if `match` is not
+   * The header or cookie that selects which users get the canary during the step at weight 0. Unset if `match` is not
    * configured.
    */
   readonly match?: Cohort;
@@ -152,8 +155,8 @@ export interface Manifest {
   /** The namespace in the manifest, or null if it specifies none. */
   readonly namespace: string | null;
   /**
-   * Where the Deployment and its namespace, selector and pod template are in the manifest file, so that an error about
-   * one of them can be reported at the right line.
+   * The positions in the manifest file of the Deployment and of its namespace, selector and pod template. They let an
+   * error be reported at the right line.
    */
   readonly places: Readonly<Record<'deployment' | 'namespace' | 'selector' | 'template', FilePosition>>;
   /** The other objects in the manifest file, which are not released. */
@@ -207,7 +210,10 @@ export const policySchema = z.object({
   until: untilSchema.nullable(),
   /** How long the rollout may stay paused, whether during a run or between two runs. */
   holdMs: durationSchema,
-  /** With `keep`, a cancellation before the point of no return pauses the rollout instead of rolling it back. */
+  /**
+   * With `keep`, cancelling the workflow pauses the rollout instead of rolling it back. This applies only while
+   * automatic rollback is still possible.
+   */
   onCancel: z.enum(['rollback', 'keep']),
   /** With `hold`, a failed canary is kept without traffic. If unset, it is deleted. */
   onFailure: z.literal('hold').exactOptional(),
@@ -232,8 +238,8 @@ export type WatchdogSpec = Infer<typeof watchdogSchema>;
 /** The configuration of a command that acts on rollouts in progress, such as `abort` or `sweep`. */
 export interface ControlSpec extends FollowedControlSpec {
   /**
-   * The inputs for releasing a whole application, such as `helm` or `apply`. They are needed if this command has to
-   * finish such a release.
+   * The `helm`, `apply` and related inputs. They are needed if this command has to finish a release that was started
+   * with them.
    */
   readonly application?: ApplicationSpec;
   readonly command: CommandName | 'status' | 'sweep';
@@ -322,7 +328,7 @@ const evidenceMetricSchema = commonMetricSchema.extend({
   floor: ratioLimitSchema.nullable(),
   /**
    * The SLO from which the metric's maximum failure ratio (`ceiling`) is derived. The ceiling is `burnRate` times the
-   * error budget, which is 1 minus the `objective` (such as 0.999).
+   * error budget. The error budget is 1 minus the `objective`, such as 0.999.
    */
   slo: z.object({ objective: ratioLimitSchema, burnRate: z.number().positive().finite() }).nullable(),
 });
@@ -438,12 +444,12 @@ export interface StableCheck {
   readonly advice: string | null;
 }
 
-/** The user's settings for the canary analysis, which determine how evidence becomes a verdict. */
+/** The user's settings for the canary analysis, which determine how much statistical evidence a verdict needs. */
 export interface AnalysisSpec {
   readonly odds: 'strict' | 'balanced' | 'fast';
   /**
-   * Before promotion, the evidence must rule out that the canary is this many times worse than stable. If null, no such
-   * evidence is required.
+   * Before promotion, the statistical evidence must rule out that the canary is this many times worse than stable. Null
+   * if promotion has no such requirement.
    */
   readonly requireEvidence: number | null;
   /** The warm-up period: a pod's requests are not analysed for this long after the pod is first seen. */

@@ -2,7 +2,7 @@
 // this table instead of listing their names. The flags are looked up by the stage's name, and are never saved.
 import type { Stage, StageName } from './rollout.ts';
 
-/** The flags that have no safe default, so that every stage must state them. */
+/** The flags that every stage of the rollout must set, because they have no safe default. */
 interface RequiredStageFlags {
   /**
    * Whether the metrics are queried during the stage. Only with `analysed` can their verdicts, or pod restarts, fail
@@ -10,8 +10,8 @@ interface RequiredStageFlags {
    */
   readonly metrics: 'off' | 'queried' | 'analysed';
   /**
-   * True if the rollout fails when the canary has users but no ready pods or endpoints. With `route: replicas`, that
-   * applies only while a step is held.
+   * True if the rollout fails when the canary has user traffic but no ready pods or endpoints. With `route: replicas`,
+   * that applies only during a step's interval.
    */
   readonly needsReadyCanary: boolean;
   /** True if every poll of the cluster during the stage also reads the pods. */
@@ -32,13 +32,13 @@ interface OptionalStageFlags {
    */
   readonly holdsStep?: true;
   /**
-   * True if the stage comes between the last step and the point of no return. In such a stage, the metrics keep
+   * True if the stage comes after the last step, while automatic rollback is still possible. The metrics then keep
    * counting requests from the start of the last step.
    */
   readonly followsLastStep?: true;
   /**
-   * True if the stage's write removes the fencing tokens that the rollback patch needs, which is the point of no
-   * return. `Rollout.committedAt` shows whether that point has been passed.
+   * True if the stage ends automatic rollback, by removing the annotations that the rollback patch requires.
+   * `Rollout.committedAt` shows whether that has happened.
    */
   readonly isPointOfNoReturn?: true;
   /** True if the stage restores the traffic, the route or the autoscaler, because Helm is about to overwrite it. */
@@ -65,7 +65,10 @@ interface OptionalStageFlags {
   readonly isFallbackToCanary?: true;
   /** True if the stage sends the rollback patch, which returns all traffic to stable. */
   readonly rollsBackTraffic?: true;
-  /** True if the stage runs once all traffic is in its final place. A promotion cannot be undone from then on. */
+  /**
+   * True if the stage runs after all traffic has moved to the version that will keep it. A promotion cannot be undone
+   * from then on.
+   */
   readonly isCleanup?: true;
 
   // Flags that control how a stage is entered and left.
@@ -79,17 +82,17 @@ interface OptionalStageFlags {
   readonly keepsVerifiedWeight?: true;
   /** True if the metrics' counts from the previous weight do not carry over to the stage. */
   readonly resetsStepCounts?: true;
-  /** True if the stage runs after a step has ended, and must not end while a metric is suspicious. */
+  /** True if the stage follows a step, and must not end while a metric looks worse for the canary than for stable. */
   readonly blocksOnSuspectMetric?: true;
   /**
-   * Whether pausing the rollout keeps it from leaving this stage. With `always`, it does. With `before-new-step`, it
-   * does only if the step's weight has not been set yet. With `below-all-traffic`, it does only if the canary does not
-   * have all traffic yet. If unset, a pause has no effect on the stage.
+   * Whether a pause keeps the rollout in this stage. `always`: in every case. `before-new-step`: only if the step's
+   * weight has not been set yet. `below-all-traffic`: only if the canary does not have all traffic yet. If unset, a
+   * pause has no effect on the stage.
    */
   readonly stopsIfPaused?: 'always' | 'before-new-step' | 'below-all-traffic';
   /**
-   * The earlier stage that a resumed rollout goes back to if it was saved in this stage. This applies between the first
-   * step and the point of no return. If unset, the saved stage starts again.
+   * The earlier stage that a resumed rollout goes back to if it was saved in this stage. This applies from the first
+   * step until automatic rollback is no longer possible. If unset, the saved stage starts again.
    */
   readonly resumesAt?: StageName;
   /**
@@ -103,13 +106,13 @@ interface OptionalStageFlags {
   // Flags that describe which state of the cluster a stage expects.
 
   /**
-   * True if the stage runs before the rollout has pinned stable's autoscaler. If stable is scaled down during such a
-   * stage, the rollout does not fail.
+   * True if the stage runs before the rollout has restricted stable's autoscaler. A scale-down of stable during this
+   * stage therefore does not fail the rollout.
    */
   readonly precedesAutoscalerPin?: true;
   /**
-   * True if the rollout fails when the canary is deleted or gets another image during this stage of the `preparing`
-   * phase. The later phases check that in every stage, up to the point of no return.
+   * True if deleting the canary or changing its image fails the rollout in this stage of the `preparing` phase. Later
+   * phases check this in every stage, as long as automatic rollback is possible.
    */
   readonly checksCanaryWhilePreparing?: true;
   /** True if the rollout fails when a poll shows that the route does not have the desired traffic split. */
@@ -142,7 +145,7 @@ interface OptionalStageFlags {
   readonly awaitsScrape?: true;
   /**
    * True if the stage polls the cluster every 100 ms during its first second, to confirm a new weight early. Most
-   * routers apply a weight within a tenth of a second, and a release sets many weights, so slower polls would add up.
+   * routers apply a weight within 100 ms, and slower polls would delay every weight change.
    */
   readonly pollsQuicklyAtStart?: true;
   /** True if the stage polls only as often as the budget of API requests allows, because no poll can end it sooner. */
@@ -157,7 +160,7 @@ interface OptionalStageFlags {
 
   /**
    * True if the stage is logged only at `debug` level, because it is bookkeeping or its result is logged a moment
-   * later. If such a stage is slow, it still appears in the periodic heartbeat line of the log.
+   * later. If it is slow, it still appears in the log's periodic heartbeat line.
    */
   readonly isRoutine?: true;
   /**

@@ -17,14 +17,14 @@ export const trafficSchema = z.object({
   sticky: flagSchema,
 });
 /**
- * A desired or actual traffic split: the canary's weight, the header or cookie rule that routes to the new version, and
- * the share of mirrored requests.
+ * A desired or actual traffic split. It has the canary's weight, any header or cookie that routes to the new version,
+ * and the share of mirrored requests.
  */
 export type Traffic = Infer<typeof trafficSchema>;
 
 /**
- * True if two traffic splits are equal. This is used to ignore a poll of the cluster that checked the route against an
- * earlier desired split.
+ * True if two traffic splits are equal. It lets the rollout ignore a poll that compared the route with an outdated
+ * desired split.
  */
 export const isSameTraffic = (a: Traffic, b: Traffic): boolean =>
   a.canary === b.canary &&
@@ -92,9 +92,8 @@ export const capabilitiesSchema = z.object({
   /** True if the canary can take all traffic while stable is updated. Otherwise stable is updated in place. */
   allTraffic: z.boolean(),
   /**
-   * Set if the ingress controller cannot reach the canary while stable has no ready pod, even at weight 100. It is null
-   * if the route turns out to be served by a controller without that limit, as when Traefik serves an Ingress with
-   * ingress-nginx annotations.
+   * Set if the ingress controller cannot reach the canary while stable has no ready pod, even at weight 100. Null if a
+   * controller without that limit serves the route, as when Traefik serves an Ingress with ingress-nginx annotations.
    */
   needsReadyStable: stableRequirementSchema.nullable().exactOptional(),
   /** True if the router can route requests to the canary by a header. */

@@ -42,8 +42,8 @@ const buildGrafanaAnnotation = (notification: Notification, event: ReleaseEvent)
 };
 
 /**
- * Users often paste a URL from the browser, such as a dashboard's URL or one with `?orgId=1`. This matches the part
- * after Grafana's root URL.
+ * Matches the part of a URL after Grafana's root. Users often paste a URL from the browser, such as a dashboard's URL
+ * or one with `?orgId=1`.
  */
 const GRAFANA_URL_SUFFIX_PATTERN = /(?<!\/)(?:\/(?:d\/[^?]*|dashboards|api(?:\/annotations)?))?\/?(?:\?.*)?$/;
 

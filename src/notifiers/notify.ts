@@ -28,9 +28,9 @@ interface NotifierOptions extends NotificationTargetContext {
 type GetDispatcher = (rollout: Rollout | null, id?: string) => NotificationDispatcher;
 
 /**
- * How long after a cancellation the action waits for notifications: before it saves the notifiers' state (`memos`), and
- * for the final notification (`lastWord`). GitHub kills a cancelled step after 10s, and by then the action must have
- * released its lock and written its outputs.
+ * How long after a cancellation the action waits for notifications. `memos` is the limit before it saves the
+ * notification state, and `lastWord` the limit for the final notification. GitHub kills a cancelled step after 10s, and
+ * by then the lock must be released and the outputs written.
  */
 const CANCEL_GRACE_MS = { memos: 3_000, lastWord: 8_500 } as const;
 
@@ -59,8 +59,8 @@ const createDeliveryContext = (options: NotifierOptions): DeliveryContext => {
 };
 
 /**
- * Saves the notifiers' state with the rollout. When the run ends, it is saved again after the final notifications, so
- * that the next job does not repeat them.
+ * Saves the record of sent notifications with the rollout. When the run ends, it is saved again after the final
+ * notifications, so that the next workflow job does not repeat them.
  */
 const withNotifierStateSaved = (
   store: StateStore,
@@ -95,8 +95,8 @@ const dispatchNotification = (subject: ReportSubject, options: NotifierOptions, 
 };
 
 /**
- * Combines all configured notification targets into one reporter, or returns null if there are none. The reporter keeps
- * separate delivery queues for each release, because a sweep reports on many releases at once.
+ * Combines all configured notification targets into one reporter, or returns null if there are none. Each release gets
+ * its own delivery queues, because `command: sweep` reports on many releases at once.
  */
 export const createNotificationReporter = (options: NotifierOptions): (Reporter & Notifier) | null => {
   const deliveryContext = createDeliveryContext(options);

@@ -17,8 +17,8 @@ import { buildPayloadWithinSize, type ChatMessage, createChatNotifier, mergeAdja
 const MAX_CARD_BYTES = 20_000;
 
 /**
- * Escapes text for a Teams card. A `TextRun` ignores Markdown, but it expands `{{DATE(…)}}`, and the Power Automate
- * flow that posts the card turns `<at>` into a mention. Inserting a zero-width space disables both.
+ * Escapes text for a Teams card, by inserting a zero-width space into `{{` and `<at>`. A `TextRun` ignores Markdown,
+ * but expands `{{DATE(…)}}`. The Power Automate flow that posts the card turns `<at>` into a mention.
  */
 const escapeTeamsMarkup = (text: string): string => text.replace(/\{(?=\{)|<(?=\/?at\b)/gi, '$&\u200b');
 

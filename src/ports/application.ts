@@ -50,13 +50,13 @@ export interface Tools {
 }
 
 /**
- * Runs the parts of a release that go beyond the canary's Deployment: the Helm upgrade, the applied manifests, and the
- * `followers` (workloads that are updated after the promotion, without a canary).
+ * Runs the parts of a release that go beyond the canary's Deployment. These are the Helm upgrade, the applied
+ * manifests, and the update of the workloads in the `followers` input.
  */
 export interface ApplicationDriver {
   /**
-   * Runs those tasks of an application's release step, such as a Helm upgrade, that can run now. Before each task it
-   * calls `isWanted`, and stops if that returns false. Returns null if the step is already complete.
+   * Runs the tasks, such as a Helm upgrade, that are due in the given phase of a release. Before each task it calls
+   * `isWanted`, and stops if that returns false. Returns null if the phase is already complete.
    */
   advance(
     rollout: Rollout,

@@ -91,10 +91,10 @@ export interface Cluster {
   ): Promise<CallResult<{ readonly status: number; readonly body: string; readonly retryAfterMs?: number | null }>>;
   /**
    * Sends one GET to a pod through the API server's pod proxy, without retries. `port` must be a number, because port
-   * names are not resolved here.
+   * names are not resolved here. `path` begins with a slash.
    *
-   * `path` begins with a slash. A path with `..` is `invalid`, because it could escape the pod's URL. A response over 2
-   * MiB is `unreachable`.
+   * A path with `..` fails as `invalid`, because it could escape the pod's URL. A response over 2 MiB fails as
+   * `unreachable`.
    */
   podProxy(
     pod: {

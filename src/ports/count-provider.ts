@@ -20,8 +20,8 @@ export interface CountProvider extends ProviderKind {
 
 export interface ProviderQueryRange {
   /**
-   * Between one and `perRequest` queries, with their placeholders filled in. `written` keeps each query as the user
-   * wrote it.
+   * The queries of one request to the metrics provider, with their placeholders filled in. There are at least one and
+   * at most `perRequest`. `written` keeps each query as the user wrote it.
    */
   readonly queries: readonly (ProviderQuery & { readonly written: string })[];
   /**
@@ -58,8 +58,8 @@ export interface BucketCountRow {
   /** The count, or null if the provider has no data for this bucket. */
   readonly value: number | null;
   /**
-   * True if the count may still be lowered when the next time bucket arrives, for example because missing responses
-   * turn out to be merely late. Until then, this bucket and later ones are left out of the metric's counts.
+   * True if the count may still be lowered when the next time bucket arrives. For example, missing responses may turn
+   * out to be merely late. Until then, this bucket and later ones are left out of the metric's counts.
    */
   readonly isProvisional?: boolean;
 }

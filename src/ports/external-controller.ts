@@ -15,8 +15,8 @@ import type { FollowedRevision } from '../model/external-note.ts';
 import type { Ms, Result, VersionRole } from '../util/units.ts';
 
 /**
- * A Flagger Canary or Argo Rollout, together with its related objects, such as Deployments or ReplicaSets. The related
- * objects were read after it.
+ * A Flagger Canary or Argo Rollout, together with related objects such as Deployments or ReplicaSets. The related
+ * objects were read after the Canary or Rollout.
  */
 export interface ControllerSnapshot {
   readonly ref: ObjectRef;
@@ -45,8 +45,8 @@ export interface ExternalController {
    */
   readonly permissions: readonly Permission[];
   /**
-   * True if restoring stable's pod template aborts a release in progress. Otherwise the controller releases that
-   * template like any other.
+   * True if restoring stable's pod template aborts a release in progress. Otherwise Flagger or Argo Rollouts releases
+   * that template like any other.
    */
   readonly returnsToStable: boolean;
   /** True if the controller accepts a new pod template while it is still promoting the previous one. */
@@ -59,8 +59,8 @@ export interface ExternalController {
   /** Returns the object whose `spec.template` the controller releases. */
   getTemplateOwner(snapshot: ControllerSnapshot): ObjectRef;
   /**
-   * Lists the Kubernetes objects that must be read before this adapter's other methods are called, apart from the
-   * object with the pod template. It is called again after each read, until it returns nothing new.
+   * Lists the Kubernetes objects, other than the one with the pod template, that this adapter's other methods need. It
+   * is called again after each read, until it returns nothing new.
    */
   listReads(snapshot: ControllerSnapshot): readonly ReadRef[];
   /**
@@ -71,7 +71,7 @@ export interface ExternalController {
   /** Returns the findings that prevent a release from starting. */
   checkCanStart(snapshot: ControllerSnapshot): readonly Finding[];
   listSteps(snapshot: ControllerSnapshot): readonly ControllerStep[];
-  /** Returns how long the controller may take to notice a change. */
+  /** Returns how long Flagger or Argo Rollouts may take to notice a change. */
   paceMs(snapshot: ControllerSnapshot): Ms;
   readVersions(snapshot: ControllerSnapshot): Readonly<Record<VersionRole, ControllerVersion>>;
   /** Returns the value of the `{{route}}` placeholder in queries. */
@@ -93,13 +93,13 @@ export interface ExternalController {
    */
   read(snapshot: ControllerSnapshot, revision: FollowedRevision): ExternalReleaseStatus;
   /**
-   * Returns the API requests that make Flagger or Argo Rollouts carry out a command, in order, or none if the command
-   * is already in effect. Returns an error message if the controller cannot carry it out.
+   * Returns the API requests, in order, that make Flagger or Argo Rollouts carry out a command. The list is empty if
+   * the command is already in effect. Returns an error message if the controller cannot carry it out.
    */
   planCommand(snapshot: ControllerSnapshot, command: CommandName): Result<readonly WriteRequest[], string>;
   /**
-   * Returns the API requests that remove a command's changes, such as a pause, from the spec of the Flagger Canary or
-   * Argo Rollout. Otherwise they would affect the next release.
+   * Returns the API requests that undo a command, such as a pause, in the spec of the Flagger Canary or Argo Rollout.
+   * Otherwise the command would affect the next release.
    */
   undo(snapshot: ControllerSnapshot, command: CommandName): readonly WriteRequest[];
 }

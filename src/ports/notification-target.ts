@@ -9,8 +9,8 @@ import type { StateStore } from './state-store.ts';
  */
 export interface NotificationTarget {
   /**
-   * The key under which this notification target's state, such as the id of its chat message, is saved with the
-   * rollout. It must never change, or a later job would not find that state.
+   * The key under which this notification target's state is saved with the rollout. The key must never change, or a
+   * later workflow job would not find the state, such as a chat message's id.
    */
   readonly name: string;
   /** The target's name for use in messages, such as `Slack`. */
@@ -64,8 +64,8 @@ export interface PostOptions extends Partial<Pick<HttpOptions, 'headers' | 'ca' 
 }
 
 /**
- * The hooks through which notification targets, such as Slack, follow a rollout's events and save their state with it.
- * They are needed in addition to the progress reports.
+ * The hooks through which notification targets, such as Slack, receive a rollout's events and save their state with the
+ * rollout. They are needed in addition to the progress reports.
  */
 export interface Notifier {
   /**

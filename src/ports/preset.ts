@@ -12,8 +12,8 @@ export interface Preset {
   /** Where the requests are counted. A router's counters include failures that never reached the application. */
   readonly kind: 'router' | 'application';
   /**
-   * The alternative sets of metric and label names for this preset, in the order in which they are tried against the
-   * metrics provider. Empty if none of the preset's series distinguishes the canary from stable.
+   * The alternative sets of metric and label names for this preset, in the order in which they are tried. Empty if none
+   * of the preset's series distinguishes the canary from stable.
    */
   readonly variants: readonly PresetVariant[];
   /**
@@ -34,8 +34,8 @@ export interface Preset {
  * A preset's PromQL selectors, with placeholders. Each selects one version by its pods, Deployment or Service.
  * Selecting by Service works only if the canary has its own Service.
  *
- * `{{route}}` may expand to several names, so it is used only as a group in a regular expression. If the placeholder
- * before `{{route}}` is `{{namespace}}`, that one expands to the route's namespace.
+ * `{{route}}` may expand to several names, so it is used only as a group in a regular expression. A `{{namespace}}`
+ * that is the last placeholder before `{{route}}` expands to the route's namespace.
  */
 export interface PresetSelectors {
   readonly requests: string;

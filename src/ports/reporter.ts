@@ -5,8 +5,8 @@ import type { Rollout } from '../model/rollout.ts';
 export type { PodNote };
 
 /**
- * Shows a rollout's state and journal to people. An exception from a reporter is logged as a warning, and never changes
- * the outcome.
+ * Shows a rollout's state and log to people. An exception from a reporter is logged as a warning, and never changes the
+ * outcome.
  */
 export interface Reporter {
   readonly name: string;

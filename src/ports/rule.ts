@@ -30,7 +30,10 @@ export interface RuleContext {
    * reported until the next run.
    */
   readonly plan: Plan | null;
-  /** The fields that the router writes, as listed by `TrafficRouter.listWrittenFields` and keyed by the route's `toCacheKey`. */
+  /**
+   * The fields that the router writes in each route, from `TrafficRouter.listWrittenFields`. The key is the route's
+   * `toCacheKey`.
+   */
   readonly fields: Readonly<Record<string, readonly string[]>>;
   /** Every route kind that a router handles and the cluster serves. */
   readonly paths: readonly TrafficPathKind[];
@@ -60,7 +63,8 @@ export interface ClusterCheck {
   readonly listReads: (context: RuleContext, cache: ObjectCache) => readonly ListRef[];
   /**
    * Returns additional Kubernetes list requests that RBAC often forbids. If one fails, its result is missing from
-   * `cache.lists`. The general "skipped pre-flight checks" finding omits it, so the check's `find` must report the gap.
+   * `cache.lists`. The check's own `find` must report that, because the general "skipped pre-flight checks" finding
+   * does not.
    */
   readonly listOptionalReads?: (context: RuleContext, cache: ObjectCache) => readonly ListRef[];
   /**

@@ -4,8 +4,8 @@ import type { Ms } from '../util/units.ts';
 import type { CallProblem, CallResult } from './cluster.ts';
 
 /**
- * The identity of the run that holds the lock. The id is random, so that the action's post step can use it to prove
- * that it belongs to the run that took the lock.
+ * The identity of the run that holds the lock. The id is random, so the action's post step can use it as proof that its
+ * own run took the lock.
  */
 export interface LockHolder {
   readonly id: string;
@@ -15,7 +15,10 @@ export interface LockHolder {
 export type AcquireLockResult =
   | {
       readonly kind: 'acquired';
-      /** The lock holder's fencing token, which changes with every takeover. */
+      /**
+       * A value that identifies this lock holder and changes with every takeover. Writes are conditional on it, so that
+       * a former holder's writes fail.
+       */
       readonly token: string;
       readonly rollout: SavedRollout | null;
     }
@@ -53,8 +56,8 @@ export interface OpenRollout {
 }
 
 /**
- * Lists the open rollouts in a namespace, or in all readable namespaces if it is null. It returns only names, so each
- * rollout must be loaded through its own state store.
+ * Lists the unfinished rollouts in a namespace, or in all readable namespaces if `namespace` is null. It returns only
+ * names, so each rollout must be loaded through its own state store.
  */
 export type ListOpenRollouts = (
   namespace: string | null,
@@ -63,11 +66,11 @@ export type ListOpenRollouts = (
 
 /** Keeps a rollout's state in a ConfigMap and its lock in a Lease. Both are named `canary-rollout-<deployment>`. */
 export interface StateStore {
-  /** Loads the open rollout, if there is one, without taking the lock. */
+  /** Loads the unfinished rollout, if there is one, without taking the lock. */
   load(signal: AbortSignal): Promise<
     /**
-     * The rollout has no saved state. If `lock` is set, the run that holds it has just started, died before its first
-     * save, or died after it finished the rollout.
+     * The rollout has no saved state. If `lock` is set, its holder has just started, or died before the first save or
+     * after finishing the rollout.
      */
     | { readonly kind: 'none'; readonly lock: (AcquireLockResult & { kind: 'held' }) | null }
     | {
@@ -84,11 +87,11 @@ export interface StateStore {
    */
   renew(signal: AbortSignal): Promise<StateWriteResult>;
   /**
-   * Returns the time until which no other run can take the lock: the Lease duration after the last successful renewal
-   * was sent. Returns null if the lock is not held or was lost.
+   * Returns the time until which no other run can take the lock, or null if the lock is not held or was lost. That time
+   * is one Lease duration after the last successful renewal was sent.
    *
-   * After that time, no write that advances the rollout may be sent until a renewal succeeds. If a person deletes the
-   * Lease, only the fencing tokens protect against concurrent writes.
+   * After it, no write that advances the rollout may be sent until a renewal succeeds. If a person deletes the Lease,
+   * only the ownership annotations that each patch tests prevent concurrent writes.
    */
   heldUntil(): Ms | null;
   /** Saves the rollout state. This run must hold the lock. */
@@ -99,7 +102,8 @@ export interface StateStore {
    */
   release(keepState: boolean, signal: AbortSignal): Promise<StateWriteResult>;
   /**
-   * Yields each control command once, within 2 seconds of its annotation being set. Ends when the signal is aborted.
+   * Yields each command, such as `pause` or `abort`, once and within 2 seconds of its annotation being set. Ends when
+   * the signal is aborted.
    */
   watchCommands(signal: AbortSignal): AsyncIterable<RolloutCommand>;
   /**
@@ -107,7 +111,9 @@ export interface StateStore {
    * valid command.
    */
   takePendingCommand(signal: AbortSignal): Promise<CallResult<RolloutCommand | null>>;
-  /** Stores a control command for the run that holds the lock. Returns `missing` if no rollout is open. */
+  /**
+   * Stores a command, such as `pause`, for the run that holds the lock. Returns `missing` if no rollout is in progress.
+   */
   submitCommand(command: Omit<RolloutCommand, 'raw'>, signal: AbortSignal): Promise<CallResult<RolloutCommand>>;
   acknowledge(command: RolloutCommand, signal: AbortSignal): Promise<StateWriteResult>;
 }

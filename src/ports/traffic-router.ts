@@ -46,9 +46,9 @@ export interface SupportedRouteKind extends ResourceKind {
  */
 export type UnsplittableKind = Omit<SupportedRouteKind, 'aliases' | 'yields'>;
 
-/** Describes a limit on how fine weights can be, because some controllers of the route misapply finer ones. */
+/** A limit on how small a weight increment may be, because some controllers apply smaller ones incorrectly. */
 export interface GranularityLimit {
-  /** The smallest weight increment that every controller that may serve the route applies correctly. */
+  /** The smallest weight increment that is applied correctly, whichever controller serves the route. */
   readonly granularity: BasisPoints;
   /**
    * A clause that explains how some controllers misapply finer weights, and what is known about this route's
@@ -108,8 +108,8 @@ export interface TrafficRouter {
   /** The fields that the router writes, in Markdown, for the table on its documentation page. */
   readonly writes: readonly string[];
   /**
-   * The RBAC permissions that the router needs in the rollout's namespace. A `list` permission that is needed only to
-   * auto-detect the route is a separate entry, so that it can be left out if the user names the route.
+   * The RBAC permissions that the router needs in the rollout's namespace. A `list` permission that only route
+   * auto-detection needs is a separate entry, so that it can be omitted if the user names the route.
    */
   readonly permissions: readonly Permission[];
   /**
@@ -141,8 +141,8 @@ export interface TrafficRouter {
   listReads(target: Target): readonly ReadRef[];
   /**
    * Checks that the routes have a supported structure. The check runs before the first write, and after someone else
-   * changes a route. `original` is the record of the routes before the rollout, which distinguishes newly added rules
-   * from rules that lost their canary backend.
+   * changes a route. `original` records the routes before the rollout. It distinguishes newly added rules from rules
+   * that lost their canary backend.
    */
   check(cache: ObjectCache, target: Target, original?: Json): readonly Finding[];
   /**
@@ -152,14 +152,14 @@ export interface TrafficRouter {
   recordOriginal(cache: ObjectCache, target: Target): Json;
   /**
    * Reads the current traffic split from the routes. Fails with a message if a canary backend is missing or was edited,
-   * or if the rules' weights disagree. If `original`, the record of the routes before the rollout, is passed, rules
-   * that were added since then are ignored.
+   * or if the rules' weights disagree. `original` records the routes before the rollout. If it is passed, rules added
+   * since then are ignored.
    */
   readTraffic(cache: ObjectCache, target: Target, original?: Json): Result<Traffic, string>;
   /**
    * Returns the API requests that set the desired traffic split, or none if it is already set. Each object gets one
-   * patch with both weights. The patch applies only if the object's uid, generation, backend names and the lock
-   * holder's fencing token are as expected.
+   * patch with both weights. The patch tests the object's uid, generation and backend names, and the annotation that
+   * identifies the lock holder.
    */
   planTraffic(
     cache: ObjectCache,
@@ -169,15 +169,15 @@ export interface TrafficRouter {
     original: Json,
   ): Result<readonly WriteRequest[], string>;
   /**
-   * Returns the API requests that send all traffic back to stable, or none if it already has it. The canary backend
-   * stays in the route. The patches require the expected backend names and the rollback token, an annotation with the
-   * rollout's id. They do not test the generation, so an unrelated edit cannot block a rollback.
+   * Returns the API requests that send all traffic back to stable, or none if stable already has it. The canary backend
+   * stays in the route. The patches test the backend names and the annotation with the rollout's id. They do not test
+   * the generation, so an unrelated edit cannot block a rollback.
    */
   planRollback(cache: ObjectCache, target: Target, guard: FencingGuard, original: Json): readonly WriteRequest[];
   /**
-   * Returns rollback patches that the watchdog can send later, whatever the weight is by then. There is one for each
-   * object with a canary backend, even at weight 0. A patch applies only if the object still has the expected backend
-   * names and the rollback token, an annotation with the rollout's id.
+   * Returns rollback patches that the watchdog Job can send later, whatever the weight is by then. There is one for
+   * each object with a canary backend, even at weight 0. Each patch tests the backend names and the annotation with the
+   * rollout's id.
    */
   planDeferredRollback(cache: ObjectCache, target: Target, guard: FencingGuard): readonly WriteRequest[];
   /**
@@ -187,7 +187,7 @@ export interface TrafficRouter {
   readonly listUnreadableRoutes?: (cache: ObjectCache, target: Target) => readonly ObjectRef[];
   /**
    * Returns the API requests that remove the canary from the routes and restore their original fields, or none if that
-   * is done. The requests apply only if the backend names and the lock holder's fencing token are as expected.
+   * is done. The requests test the backend names and the annotation that identifies the lock holder.
    */
   restore(cache: ObjectCache, target: Target, original: Json, guard: FencingGuard): readonly WriteRequest[];
   /**
@@ -219,8 +219,8 @@ export interface TrafficRouter {
   listWrittenFields(cache: ObjectCache, target: Target): Readonly<Record<string, readonly string[]>>;
   /**
    * Lists the objects that the router creates next to the user's routes, based only on the target. `planTraffic`
-   * creates them, `restore` deletes them, and `listReads` includes them. They carry the managed-by label and two
-   * fencing tokens: the lock holder's, and the one that rollback patches test.
+   * creates them, `restore` deletes them, and `listReads` includes them. They carry the managed-by label, and
+   * annotations that identify the lock holder and the rollout.
    */
   readonly listCreatedObjects?: (target: Target) => readonly ObjectRef[];
 }

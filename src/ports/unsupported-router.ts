@@ -12,8 +12,8 @@ export interface UnsupportedRouter {
   /** The resource kinds that reveal that this product is installed in a cluster. */
   readonly kinds: readonly (ResourceKind & { readonly isNamespaced: boolean })[];
   /**
-   * Route kinds of other projects that this unsupported product also reads, as `PLURAL.GROUP`. Such a route is rejected
-   * if the product is installed, that is, if the cluster serves one of `kinds`.
+   * Route kinds of other projects that this unsupported product also reads, as `PLURAL.GROUP`. A route of these kinds
+   * is rejected if the product is installed, which means that the cluster serves one of `kinds`.
    */
   readonly takes: readonly string[];
   /**

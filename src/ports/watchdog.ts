@@ -12,12 +12,12 @@ export interface WatchdogOrders {
   readonly guard: FencingGuard;
   /**
    * The router's JSON Patches that return all traffic to stable. Each applies only while the route still has the
-   * rollback token, an annotation with the rollout's id.
+   * annotation with the rollout's id.
    */
   readonly returns: readonly WriteRequest[];
   /**
-   * A fallback JSON Patch that points the canary Service's selector at stable's pods, and tests that Service's fencing
-   * token. Null if no such patch applies.
+   * A fallback JSON Patch that points the canary Service's selector at stable's pods. It applies only while that
+   * Service has the rollout's ownership annotation. Null if there is no such patch.
    */
   readonly lastResort: WriteRequest | null;
 }

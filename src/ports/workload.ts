@@ -23,8 +23,8 @@ import type { Json, Result, VersionRole } from '../util/units.ts';
 export type RequestedVersion =
   | { readonly kind: 'images'; readonly images: readonly ImageChange[] }
   /**
-   * `template` is the manifest's pod template with the API server's defaults applied. It is null until the dry run has
-   * been sent.
+   * A pod template from a manifest is released. `template` has the API server's defaults applied, and is null until the
+   * dry run has been sent.
    */
   | { readonly kind: 'manifest'; readonly manifest: Manifest; readonly template: Json | null }
   /**
@@ -47,7 +47,10 @@ export interface WorkloadRequest {
   /** The name of stable's Service, or null to auto-detect it. */
   readonly service: string | null;
   readonly version: RequestedVersion;
-  /** How traffic is split. With `pods`, the named Service is meant to select the pods of both stable and the canary. */
+  /**
+   * How traffic is split: by a proxy for each request, or by pod count. With `pods`, the named Service is meant to
+   * select the pods of both stable and the canary.
+   */
   readonly unit: 'requests' | 'pods';
   readonly annotations: Readonly<Record<string, string>>;
   /**
@@ -118,8 +121,8 @@ export interface Workload {
    */
   listReads(target: Target, pods: boolean): readonly ReadRef[];
   /**
-   * Returns the API requests that bring the workload to this stage, or none if it is already there. They never change
-   * anything that the rollout does not own.
+   * Returns the API requests for one operation on the workload, such as creating the canary, or none if it is already
+   * done. They never change anything that the rollout does not own.
    */
   planStage(
     cache: ObjectCache,
@@ -133,8 +136,8 @@ export interface Workload {
    */
   samplePod(cache: ObjectCache, target: Target): WriteRequest;
   /**
-   * Describes changes by someone else that this stage does not overwrite, such as an edit to the autoscaler. `cache`
-   * must be the one that the stage was planned from.
+   * Describes outside changes, such as an edit to the autoscaler, that this operation on the workload leaves in place.
+   * `cache` must be the one that the operation was planned from.
    */
   describeKeptChanges?(cache: ObjectCache, target: Target, stage: WorkloadStage): readonly string[];
   /**
@@ -168,8 +171,8 @@ export interface Workload {
   /** Returns the reference to the object that runs the canary's pods. */
   getCanaryRef(target: Target): ObjectRef;
   /**
-   * Lists the workload's existing objects on which the rollout must write its fencing tokens, which block writes from a
-   * run that has lost the lock. Objects that the rollout creates have the tokens from the start.
+   * Lists the workload's existing objects that must get the rollout's ownership annotations, which block writes from a
+   * run that has lost the lock. Objects that the rollout creates have these annotations from the start.
    */
   listFencedObjects(target: Target): readonly ObjectRef[];
   /** Lists the cached pods of one version, newest first, for reading their logs. */

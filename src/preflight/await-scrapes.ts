@@ -14,14 +14,17 @@ interface WaitContext {
   readonly signal: AbortSignal;
 }
 
-/** Providers scrape every 15 to 60s, and a rate needs two scrapes. */
+/**
+ * How long to wait for the metrics provider to scrape new pods. Providers scrape every 15 to 60s, and a rate needs two
+ * scrapes.
+ */
 const NEW_POD_SCRAPE_WAIT_MS: Ms = 90_000;
 const SECOND_SCRAPE_WAIT_MS: Ms = 150_000;
 const SCRAPE_POLL_MS: Ms = 5_000;
 
 /**
- * Retries while stable's pods are too new to have been scraped, so that back-to-back releases do not need a manual
- * re-run.
+ * Retries the validation of the metrics while stable's pods are too new to have been scraped. Back-to-back releases
+ * then need no manual re-run.
  */
 export const retryUntilScraped = async <CheckResult extends { readonly findings: readonly Finding[] }>(
   validate: (now: Ms) => Promise<CheckResult>,

@@ -14,7 +14,7 @@ import { formatMetricLocation } from './preset-findings.ts';
 import { withStableBaseline } from './preset-signals.ts';
 
 /**
- * The length of stable's history that is read before a rollout. It is long enough to show whether errors come in
+ * How far back stable's metrics are read before a rollout. The period is long enough to show whether errors come in
  * bursts.
  */
 export const CALIBRATION_HISTORY_MS: Ms = 15 * 60_000;

@@ -8,7 +8,7 @@ export const isRouteInChart = ({ spec, target, fields }: Pick<RuleContext, 'spec
   if (chart === undefined) return false;
   const writtenRefs = [
     // With `helm upgrade --force`, every route counts, whichever fields the router writes. Helm then replaces the whole
-    // object, which removes the fencing tokens that rollback patches require.
+    // object, which removes the annotations that rollback patches require.
     ...target.routes.filter((ref) => chart.replacesObjects || fields[toCacheKey(ref)]?.length),
     ...[target.autoscaler, target.hpa].flatMap((autoscaler) => autoscaler?.ref ?? []),
   ];

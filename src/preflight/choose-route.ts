@@ -87,8 +87,8 @@ export const chooseRoute = async (
 };
 
 /**
- * Chooses the workload's route. If several routes point to a Service that several versions share, ignores the routes
- * that point only to other versions' subsets.
+ * Chooses the workload's route. If several Deployments share the Service, routes that point only to the other
+ * Deployments' subsets are ignored.
  */
 export const chooseRouteForWorkload = async (
   input: RouteSupport & {
@@ -237,7 +237,10 @@ interface RouteSource {
   readonly listObjects: (cache: ObjectCache) => readonly KubeObject[];
 }
 
-/** Returns the routes that the user named, or else the lists that route discovery searches. */
+/**
+ * Returns the objects to read to find the route: the routes that the user named, or else all objects of each route
+ * kind.
+ */
 const listRouteSources = (
   { routers, paths }: ServiceInferenceInput,
   choice: RouteChoice | null,
@@ -265,8 +268,8 @@ const listRouteSources = (
 };
 
 /**
- * If several Services select stable's pods, such as an extra headless one, picks the only one that the route points to.
- * Read errors are ignored here and reported later.
+ * If several Services select stable's pods, such as an extra headless one, picks the one that the route points to. The
+ * request is unchanged if that is ambiguous. Read errors are ignored here and reported later.
  */
 export const withInferredService = async (
   input: ServiceInferenceInput,

@@ -16,8 +16,8 @@ import { checkEmptyNamespaceExists } from './validate-namespace.ts';
 import { buildWorkloadRequest } from './workload-request.ts';
 
 /**
- * Reads the namespace's workloads, Services and policies. Returns them with the workload request, to which the policy
- * kinds to copy and the inferred Service are added.
+ * Reads the namespace's workloads, Services and policies. Also returns the workload's settings, completed with the
+ * policy kinds to copy and the inferred Service.
  */
 export const discoverNamespace = async (
   input: PreflightContext,

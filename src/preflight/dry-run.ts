@@ -29,7 +29,7 @@ import { isRecord, toCanonicalJson, type UnknownRecord } from '../util/shape.ts'
 import type { PreflightInput } from './context.ts';
 import { withManifestLocationAdvice } from './validate-references.ts';
 
-/** The fencing token for dry runs. */
+/** The value that dry runs use in place of the lock holder's token, because they hold no lock. */
 export const DRY_RUN_TOKEN = 'dry-run';
 
 export interface DryRunInput {
@@ -56,8 +56,8 @@ const listWorkloadStages = ({ target, abilities, steps }: Plan): readonly Worklo
 };
 
 /**
- * Builds every kind of write that a rollout makes, from the current cluster state: fencing tokens, new objects, weights
- * and stable's update.
+ * Builds every kind of write that a rollout makes, from the current cluster state: ownership annotations, new objects,
+ * weights and stable's update.
  */
 export const buildPlannedWrites = ({
   router,
@@ -138,8 +138,8 @@ const sendDryRunRequests = async (
 ): Promise<{ findings: readonly Finding[]; isTransient: boolean }> => {
   const { requests, findings } = buildPlannedWrites(input);
   const pod = input.workload.samplePod(input.seen, input.plan.target);
-  // Pre-flight may already have dry-run the sample canary pod, to show the cluster checks what admission changes in it.
-  // If it was admitted then, it is not sent again.
+  // Pre-flight may already have dry-run a sample canary pod, to see what admission control changes in it. If the pod
+  // was admitted then, it is not sent again.
   const isPodAdmitted = getCachedObject(input.seen, pod.ref) !== null;
   const sentRequests = requests.map((request) =>
     withAnnotationsMap(withoutFencingTokenTests(request, input), input.seen),
@@ -166,8 +166,8 @@ const sendDryRunRequests = async (
 };
 
 /**
- * Makes a dry-run patch create `metadata.annotations` first, if it writes a weight annotation to an object that has no
- * annotations. A real rollout does not need this, because it has already written its fencing tokens as annotations.
+ * Makes a dry-run patch create `metadata.annotations` first, if it adds an annotation to an object that has none. A
+ * real rollout does not need this, because it has already written its ownership annotations.
  */
 const withAnnotationsMap = (request: WriteRequest, cache: ObjectCache): WriteRequest => {
   const annotationsPath = '/metadata/annotations';

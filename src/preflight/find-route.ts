@@ -36,14 +36,14 @@ const areRoutesSplitTogether = (candidates: readonly RouteCandidate[], service: 
     ),
   );
 
-/** Routes named by kind only, such as `ingress/NAME`, which does not identify the router. */
+/** Routes whose kind does not identify the router, as in `ingress/NAME`. */
 export type RequestedRoutes = readonly { readonly kind: string; readonly name: string }[];
 
 const isRequestedRoute = ({ ref }: RouteCandidate, requestedRoutes: RequestedRoutes | null): boolean =>
   requestedRoutes === null ||
   requestedRoutes.some(({ kind, name }) => name === ref.name && kind === ref.kind.toLowerCase());
 
-/** True if every requested route matches exactly one router, and it is the same router for all. */
+/** True if each route that the user named belongs to exactly one router, and all belong to the same one. */
 const matchesRequestedRoutes = (
   candidates: readonly RouteCandidate[],
   requestedRoutes: RequestedRoutes | null,

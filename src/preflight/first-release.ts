@@ -93,9 +93,10 @@ const getAppImageRepository = (template: PodTemplate | undefined): string =>
 
 /**
  * Reports a first release whose image already runs in a Deployment with another name. That is normal for a worker next
- * to its web app. It can also mean that the manifest was rendered with the wrong values, so that the release would
- * succeed while users stay on the old version. A Deployment with Helm's default release name points to that mistake,
- * and is rejected unless the `allow` input accepts it.
+ * to its web app.
+ *
+ * It can also mean that the manifest was rendered with the wrong values, so that users would stay on the old version.
+ * Helm's default release name is a sign of that mistake, and is rejected unless the `allow` input accepts it.
  */
 const checkAppAlreadyRunning = async (
   { cluster, namespace, signal }: TemplateCheckInput,

@@ -33,9 +33,9 @@ const listCachedServices = (discoveryCache: ObjectCache, namespace: string): rea
   getCachedList(discoveryCache, createListRef(SERVICE, namespace));
 
 /**
- * Reports a route that points to a Service that has the canary Service's name, but that this action did not create.
- * Without this finding, the user might delete that Service to free the name while it still gets traffic. The reason
- * code stays `object-exists`, which workflows rely on.
+ * Reports a route to an existing Service that has the name needed for the canary Service, and that this action did not
+ * create. Otherwise the user might delete that Service to free the name while it still gets traffic. The reason code
+ * stays `object-exists`, which workflows rely on.
  */
 export const checkRouteToConflictingService = async (
   { cluster, signal }: { readonly cluster: Cluster; readonly signal: AbortSignal },
@@ -91,8 +91,8 @@ const RULES_THAT_SUGGEST_REPLICAS: readonly RuleId[] = [
 ];
 
 /**
- * If a finding suggests `route: replicas`, adds which weights are possible with stable's number of pods. Otherwise the
- * user could follow the advice, only to have the next run rejected for its weights.
+ * If a finding suggests `route: replicas`, adds advice on which weights stable's pod count allows. Otherwise the user
+ * could follow the suggestion, only to have the next run rejected for its weights.
  */
 const withReplicasWeightAdvice = (finding: Finding, { steps }: Pick<Spec, 'steps'>, podCount: number): Finding => {
   if (finding.advice === null || !RULES_THAT_SUGGEST_REPLICAS.some((rule) => rule === finding.rule)) return finding;

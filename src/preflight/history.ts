@@ -6,7 +6,10 @@ import type { Ms } from '../util/units.ts';
 
 /** The time limit for reading history from a slow metrics provider. */
 const HISTORY_TIMEOUT_MS: Ms = 20_000;
-/** History is read in chunks of this length, newest first, so that a timeout leaves no gap in the data already read. */
+/**
+ * Past metrics are read in chunks of this length, newest first, so that a timeout leaves no gap in the data already
+ * read.
+ */
 const HISTORY_CHUNK_MS: Ms = 30 * 60_000;
 
 type HistoryQuery = Extract<BoundQuery, { readonly kind: 'counted' | 'latency' }>;

@@ -43,13 +43,14 @@ export const listLoadTestPermissions = ({ load }: Pick<Spec, 'load'>): readonly 
 };
 
 /**
- * The minimum and maximum number of one-second rounds in the load test that runs before the first step. Within these
- * limits, the test lasts as long as that step.
+ * The minimum and maximum length, in seconds, of the load test that runs before the first step. Within these limits,
+ * the test lasts as long as that step.
  */
 const LOAD_ROUND_LIMITS = { min: 10, max: 60 } as const;
 
 /**
- * Returns undefined if `load` is not set, or if a request has no port. `checkLoadRequests` reports the missing port.
+ * Plans the generated requests. Returns undefined if the `load` input is not set, or if a request has no port.
+ * `checkLoadRequests` reports the missing port.
  */
 export const planLoadTest = (
   { load, steps }: Pick<Spec, 'load' | 'steps'>,
@@ -84,7 +85,10 @@ interface LoadTrial {
   readonly response: LoadResponse | UnsentLoadRequest;
 }
 
-/** Sends only the GET and HEAD requests to stable, because pre-flight checks must not change anything. */
+/**
+ * Tries the `load` input's requests on stable. Only GET and HEAD requests are sent, because pre-flight checks must not
+ * change anything.
+ */
 const sendTrialRequestsToStable = async (
   { cluster, workload, load: sender, signal }: LoadCheckInput,
   target: Target,

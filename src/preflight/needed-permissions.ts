@@ -182,8 +182,8 @@ const listPossibleAutoscalerPermissions = (
 const SECURITY_POLICIES: readonly CopiedKind[] = ['NetworkPolicy', 'AuthorizationPolicy', 'PeerAuthentication'];
 
 /**
- * Lists the RBAC permissions to copy kinds of policy that the release may turn out to need, such as those that cannot
- * be listed yet. Once the printed Role grants `list`, the next run may find a policy that covers only stable. That run
+ * Lists the RBAC permissions for copying policies that the release may turn out to need, such as kinds that cannot be
+ * listed yet. Once the printed Role grants `list`, the next run may find a policy that covers only stable. That run
  * would be rejected unless the Role also allows copying the policy for the canary.
  */
 const listPolicyCopyPermissions = (
@@ -283,8 +283,8 @@ const buildWatchdogRbacYaml = (
 };
 
 /**
- * Returns the RBAC permissions that features declare, plus those for the route, the autoscaler and policy copies, which
- * depend on the cluster. If an object cannot be read, a conditional permission covers each possibility, so that one
+ * Returns the RBAC permissions that the configured features need, plus those for the route, the autoscaler and policy
+ * copies in this cluster. If an object cannot be read, a conditional permission covers each possibility, so that one
  * Role is enough. Writes nothing.
  */
 export const discoverNeededPermissions = async (

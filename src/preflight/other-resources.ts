@@ -47,7 +47,7 @@ export const checkUnreleasedManifestObjects = async (
 };
 
 /**
- * Reports configuration that the pods reference, and that differs between the manifest and the cluster. The `manifest`
+ * Reports ConfigMaps that the pods reference, and that differ between the manifest and the cluster. The `manifest`
  * input releases only the pod template. A changed checksum in that template starts a release, but the new pods still
  * read the old configuration.
  */

@@ -29,12 +29,12 @@ import type { ReadyPreflight } from './preflight.ts';
 
 type ObjectChange = PlanDetails['touches'][number];
 
-/** The length of stable's history that the forecast uses. */
+/** How far back stable's metrics are read for the forecast of false alarms and detectable regressions. */
 const FORECAST_HISTORY_MS: Ms = 3 * 3_600_000;
 
 /**
- * Builds the report of `command: plan`: the plan, the forecast from stable's history, and every object that would
- * change. Reading the history takes at most 20s and never fails the plan.
+ * Builds the report of `command: plan`: the plan, the forecast of false alarms and detectable regressions, and every
+ * object that would change. Reading stable's past metrics for the forecast takes at most 20s and never fails the plan.
  */
 export const buildPlanDetails = async (preflight: ReadyPreflight, input: PlanDetailsInput): Promise<PlanDetails> => {
   const forecast = await readForecast(preflight, input);

@@ -28,7 +28,9 @@ interface RolloutPlanning {
   readonly cacheWithSamplePod: ObjectCache;
 }
 
-/** Tests the metrics, determines the router's finest weight and dry-runs a canary pod, then makes the plan. */
+/**
+ * Tests the metrics, determines the router's smallest weight increment and dry-runs a canary pod, then makes the plan.
+ */
 export const planRollout = async (
   input: PreflightContext,
   router: TrafficRouter,
@@ -78,7 +80,7 @@ const buildPlanFromCache = (
     revertMs: getSelfHealWaitMs(
       listRouteOwners(cache, target.routes, router.listWrittenFields(cache, target)).map(({ owner }) => owner),
     ),
-    // Stable's replica count is capped at the `minReplicas` to which the rollout pins the autoscaler. Pods above that
+    // Stable's replica count is capped at the `minReplicas` that the rollout sets on the autoscaler. Pods above that
     // number were added after the autoscaler was read, and it may remove them again.
     stableReplicas: Math.min(
       Math.max(stable.replicas, stable.ready),

@@ -48,8 +48,8 @@ export interface ReadyPreflight {
 const MAX_BYPASS_PATHS = 20;
 
 /**
- * Reads and checks everything before any write. Any doubt becomes an error finding, and the errors are reported
- * together. The order of the steps matters, because the first error determines the reason code.
+ * Reads and checks everything before any write, and reports all errors together. The order of the steps matters,
+ * because the first error determines the reason code.
  */
 export const runPreflight = async (rawInput: PreflightInput): Promise<PreflightResult> => {
   const initialInput = await buildPreflightContext(rawInput);

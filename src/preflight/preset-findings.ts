@@ -46,7 +46,10 @@ export type PresetMiss =
       readonly kind: 'empty';
       readonly preset: Preset;
       readonly counters: readonly string[];
-      /** For each preset variant that has series, the reason why it would not show failed requests. */
+      /**
+       * For each of the preset's naming variants that has series, the reason why those series would not show failed
+       * requests.
+       */
       readonly noStatusReasons: readonly string[];
     }
   | { readonly kind: 'blended'; readonly preset: Preset; readonly why: string };

@@ -1,4 +1,4 @@
-// Builds the error rate and latency metrics for one variant of a preset.
+// Builds the error rate and latency metrics for one of a preset's alternative sets of metric and label names.
 
 import type { Target } from '../model/plan.ts';
 import type { CountedSpec, LatencySpec, PresetSpec } from '../model/spec.ts';
@@ -6,8 +6,8 @@ import type { PresetVariant } from '../ports/preset.ts';
 import { HTTP_ERROR_PATTERN } from '../promql/statuses.ts';
 
 /**
- * The defaults for a preset metric's `signals`: its status, pod and route labels, health probes and baseline.
- * `preset-signals.ts` fills them in from stable's series.
+ * The defaults for how a preset's series are interpreted: their status, pod and route labels, health probes and
+ * baseline. `preset-signals.ts` fills them in from stable's series.
  */
 const EMPTY_SIGNALS = {
   statusLabel: null,

@@ -6,9 +6,9 @@ import { getSelectorMetricName } from './preset-findings.ts';
 /** The label matchers with which presets select a version's pods. */
 const STANDARD_POD_MATCHERS = 'namespace="{{namespace}}", pod=~"{{pods}}"';
 /**
- * Alternative pod labels. The first pair comes from the most widely copied scrape configuration, and from Flagger's
- * Prometheus chart (templates/prometheus.yaml). The second appears when one metrics endpoint reports on many pods, as a
- * collector does: https://github.com/prometheus-community/helm-charts/issues/1368
+ * Alternative label names for a pod and its namespace. The first pair comes from the most widely copied scrape
+ * configuration, and from Flagger's Prometheus chart (templates/prometheus.yaml). The second appears when one metrics
+ * endpoint reports on many pods, as a collector does: https://github.com/prometheus-community/helm-charts/issues/1368
  */
 const ALTERNATIVE_POD_MATCHERS = [
   'kubernetes_namespace="{{namespace}}", kubernetes_pod_name=~"{{pods}}"',

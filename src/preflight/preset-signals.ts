@@ -18,8 +18,8 @@ import type { Ms } from '../util/units.ts';
  */
 const MAX_INITIAL_ROUTES = 20;
 /**
- * Stable's baseline failure ratio is the higher of two: over its whole history, and over this recent window. An
- * incident that began just before the rollout is therefore not blamed on the new version.
+ * Stable's baseline failure ratio is measured over its whole history and over this recent window, and the higher ratio
+ * is used. An incident that began just before the rollout is therefore not blamed on the new version.
  */
 const RECENT_WINDOW_MS: Ms = 2 * 60_000;
 
@@ -31,9 +31,8 @@ const findStatusLabel = (series: readonly Labels[]): string | null =>
     .find(([name, value]) => isStatusLabel(name) && isStatusCodeOrClass(value))?.[0] ?? null;
 
 /**
- * Returns the label that holds the pod name in a selector's series, or null if there is none. A selector for Linkerd's
- * inbound proxy has `pod` even without matching on it, because that proxy counts each pod's requests, including health
- * probes.
+ * Returns the label that holds the pod name in a selector's series, or null if there is none. For Linkerd's inbound
+ * proxy it is always `pod`, because that proxy counts each pod's requests, including health probes.
  */
 const findPodLabel = (selector: string): string | null =>
   /(\w+)=~"\{\{pods\}\}"/.exec(selector)?.[1] ?? (selector.includes('direction="inbound"') ? 'pod' : null);

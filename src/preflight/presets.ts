@@ -27,7 +27,7 @@ import { buildErrorRateMetric, buildLatencyMetric } from './preset-metrics.ts';
 import { listAlternativePodLabels, withAlternativePodLabels } from './preset-pod-labels.ts';
 
 /**
- * Tests whether the metrics provider has stable's data for a metric. The test may return an error finding instead.
+ * Tests whether the metrics provider has stable's data for a metric, or returns an error finding.
  *
  * The code `metric-not-found` means that there is no data. A finding that users can override with `allow` means that
  * there is data, but it would not show failed requests. Any other finding means that the query failed or the data is
@@ -147,7 +147,7 @@ interface PresetMatch {
   readonly variant: PresetVariant;
 }
 
-/** Finds the first variant of a preset that has data for stable. */
+/** Tries a preset's alternative sets of metric and label names, and finds the first that has data for stable. */
 const findPresetVariantWithData = async (
   spec: PresetSpec,
   preset: Preset,
@@ -155,8 +155,8 @@ const findPresetVariantWithData = async (
   probe: MetricProbe,
 ): Promise<PresetMatch | PresetMiss | { readonly kind: 'query-failed'; readonly finding: Finding }> => {
   const inseparableReason = explainInseparablePreset(preset, target);
-  // A preset that cannot distinguish canary from stable is reported at once, with one exception. If `preset: auto`
-  // tries a preset that has no query variants, it is reported only if the provider turns out to have its series.
+  // A preset that cannot distinguish canary from stable is normally reported at once. The exception is a preset without
+  // per-version selectors that `preset: auto` tries. That one is reported only if the provider has its series.
   if (inseparableReason !== null && (spec.preset !== AUTO_PRESET || preset.variants.length > 0))
     return { kind: 'blended', preset, why: inseparableReason };
   const variants = preset.variants.filter((variant) => explainUnsuitableVariant(variant, target) === null);
@@ -241,8 +241,8 @@ const buildPresetMetrics = async (
 
 /**
  * Builds a preset's metrics. If an application preset's standard latency histogram has no data, the app's own histogram
- * is used, whatever its name. The preset's usual advice to set up scraping is replaced, because its request counter
- * shows that the pods are scraped.
+ * is used, whatever its name. The usual advice to set up scraping is not given, because the request counter shows that
+ * the pods are scraped.
  */
 const buildMetricsWithAppHistogram = async (
   spec: PresetSpec,

@@ -41,11 +41,11 @@ const MAX_NAMED_RESOURCES = 3;
 type DeniedPermission = Permission & { readonly namespace: string };
 
 /**
- * Checks all permissions at once with SelfSubjectAccessReview. Reports the missing ones in one finding, with a Role and
- * RoleBinding for each namespace.
+ * Checks all RBAC permissions at once with SelfSubjectAccessReview. Reports the missing ones in one finding, with a
+ * Role and RoleBinding for each namespace.
  *
- * Conditional permissions, which only some clusters need, are normally reported only together with a missing required
- * one. Set `isDenied` after an API call was denied, to report them on their own too.
+ * Permissions that only some clusters need are normally reported only together with a missing required one. Set
+ * `isDenied` after an API call was denied, to report them on their own too.
  */
 export const checkRbacPermissions = async (
   cluster: Cluster,
@@ -285,8 +285,9 @@ const FORBIDDEN_USER_PATTERN = /(?:^|: |is forbidden: )User "([^"\\]+)" cannot /
 const ANONYMOUS_USER = 'system:anonymous';
 
 /**
- * Returns the authenticated user's name, or null. A SelfSubjectReview persists nothing (kubernetes
- * pkg/registry/authentication/selfsubjectreview/rest.go), and a 403 response names the user too.
+ * Returns the authenticated user's name from a SelfSubjectReview, or from the 403 message if the review is forbidden.
+ * Returns null if neither names the user. The review persists nothing (kubernetes
+ * pkg/registry/authentication/selfsubjectreview/rest.go).
  */
 const readAuthenticatedUser = async (cluster: Pick<Cluster, 'send'>, signal: AbortSignal): Promise<string | null> => {
   const { apiVersion, kind } = SELF_SUBJECT_REVIEW;

@@ -44,8 +44,8 @@ export const resolveWorkload = async (
 };
 
 /**
- * Reports a workload of another kind that has the name of a first release's Deployment. Findings about the missing
- * Deployment itself are dropped, because a first release creates it.
+ * Reports a workload of another kind that has the same name as the Deployment being created. Findings about the missing
+ * Deployment itself are dropped, because the release creates it.
  */
 export const checkWorkloadNameIsFree = async (
   input: PreflightInput,
@@ -57,7 +57,9 @@ export const checkWorkloadNameIsFree = async (
   return findings.filter(({ where }) => where !== formatObjectRef(deploymentRef));
 };
 
-/** True if the Service that the `service` input names is missing, or, without that input, if no target was resolved. */
+/**
+ * If the `service` input is set, true if that Service is missing. Otherwise true if the workload could not be resolved.
+ */
 export const isWorkloadMissing = ({ service }: Spec, { target, findings }: WorkloadResolution): boolean =>
   service === null ? target === null : findings.some(({ code }) => code === 'service-not-found');
 
@@ -79,13 +81,16 @@ interface RoutedTarget {
    * input.
    */
   readonly findings: readonly Finding[];
-  /** The declared RBAC permissions, and those that the route and the target add. */
+  /**
+   * The RBAC permissions that the configuration needs, plus those for the route, the autoscaler and the canary's copies
+   * of policies.
+   */
   readonly permissions: readonly Permission[];
 }
 
 /**
- * Chooses the route and completes the target with it. A rejection also lists the errors of the cluster checks that need
- * no route, so that the user can fix them all at once.
+ * Chooses the route, and adds it to the rollout's target. A rejection also lists the errors of the cluster checks that
+ * need no route, so that the user can fix them all at once.
  */
 export const resolveRoutedTarget = async (
   initialInput: PreflightContext,

@@ -61,8 +61,8 @@ const countRemainingServiceQuota = (quota: KubeObject, existingCount: number): n
 
 /**
  * Explains which ResourceQuota has no room for all the Services that the rollout creates, or returns null. Dry runs
- * miss this, because each request is counted alone. With room for one more Service, both the canary Service and the
- * canary's copy of the metrics Service would pass.
+ * miss this, because each request is checked alone. With room for one more Service, two separate dry-run creations
+ * would both pass.
  */
 const explainServiceQuotaShortage = (
   cache: ObjectCache,
@@ -102,8 +102,8 @@ const dryRunScrapeCopies = async (
 };
 
 /**
- * Adds copies of stable's metrics Services and monitors, so that the canary is scraped like stable. A release that uses
- * router metrics does not need them, so a copy that cannot be created only causes a warning.
+ * Adds copies of stable's metrics Services and Prometheus monitors, so that the canary is scraped like stable. A copy
+ * that cannot be created only causes a warning, because a release that uses router metrics does not need it.
  */
 export const withScrapeTargetCopies = async (
   input: CopiesInput,

@@ -47,9 +47,9 @@ export const fallBackToSelectorSwitch = (
 };
 
 /**
- * Builds the Service selector that selects the canary's pods, using only label keys that the selector already has.
- * Helm, kubectl and GitOps tools reset existing keys to stable's values, but keep added keys. Such a mix could match no
- * pod. Keys are therefore added only if the canary cannot otherwise be distinguished from other pods.
+ * Builds the Service selector for the canary's pods, preferring label keys that the selector already has. Helm, kubectl
+ * and GitOps tools reset existing keys to stable's values but keep added keys, and that mix could match no pod. Keys
+ * are therefore added only if the canary cannot otherwise be distinguished from other pods.
  */
 const buildCanaryServiceSelector = (cache: ObjectCache, target: Target, stable: Labels): Labels => {
   const labels = getPodLabelsByVersion(cache, target)?.canary ?? {};
@@ -91,8 +91,8 @@ export const checkSelectorSwitchInputs = (
 ): readonly Finding[] => {
   if (selectors === undefined) return [];
   const findings: Finding[] = [];
-  // A metric that selects by `{{service}}` only gets a warning. It would miss the canary in a proxy's metrics, but
-  // works if Prometheus adds the Service label itself while scraping through the canary Service.
+  // A metric that selects by `{{service}}` gets only a warning. It misses the canary in a proxy's metrics, but works if
+  // Prometheus adds the Service label while scraping through the canary Service.
   for (const metric of metrics) {
     if (metric.endpoint !== undefined || !isMetricSelectedByService(metric)) continue;
     const message = `For the canary, \`{{service}}\` is ${canaryService}, but users reach it through Service ${service}. A proxy's metrics would have no canary data.`;

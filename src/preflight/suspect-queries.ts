@@ -1,4 +1,4 @@
-// Uses stable's data to confirm or dismiss the suspicions that config validation raised about queries and thresholds.
+// Tests the queries and thresholds that config validation found suspicious against stable's data.
 
 import { createFinding, type Finding } from '../findings/finding.ts';
 import { METRIC_ALLOWANCES } from '../findings/metric-allowances.ts';

@@ -55,7 +55,10 @@ export type MetricsCheckResult = Pick<
 /** The default time between metric polls. Querying Prometheus more often would return no newer data. */
 const DEFAULT_METRICS_POLL_MS: Ms = 5_000;
 
-/** How far back a sample of stable reaches. Providers that aggregate into buckets publish them minutes late. */
+/**
+ * How far back a pre-flight query for stable's data reaches. Providers that aggregate into time buckets publish them
+ * minutes late.
+ */
 const SAMPLE_LOOKBACK_MS: Ms = 15 * 60_000;
 
 const EMPTY_METRICS_RESULT: MetricsCheckResult = {
@@ -107,7 +110,8 @@ const validateMetricsOnce = async (
   const providerCheck = await checkQueriesAgainstStable(input, source, resolution.metrics, bindToStable);
   const { scrapeIntervalMs, counterIntervalMs = null, paceMs } = providerCheck;
   const { allow } = spec.surroundings;
-  // Notices are reported only for the user's own metrics, because a preset's selectors are known to be correct.
+  // Informational findings are reported only for the user's own metrics, because a preset's selectors are known to be
+  // correct.
   const customMetricNames = spec.metrics.filter(({ kind }) => kind !== 'preset').map(({ name }) => name);
   const notices = spec.command === 'plan' ? (providerCheck.notices ?? []) : [];
   const downgradeIfDryRun = createDryRunMetricDowngrader(spec, resolution.metrics);
@@ -237,8 +241,8 @@ const downgradeMissingMetricError = (metricFinding: Finding): Finding => {
 };
 
 /**
- * Returns a function that downgrades misleading-selector errors for dry-run metrics. Those metrics never affect the
- * verdict, and the user may be experimenting.
+ * Returns a function that turns errors about misleading selectors into warnings, for metrics with `dry-run`. Those
+ * metrics never affect the verdict, and the user may be experimenting.
  */
 const createDryRunMetricDowngrader = (
   { judgement }: Spec,

@@ -11,8 +11,8 @@ import {
 const IN_CLUSTER_URL_PATTERN =
   /^(https?):\/\/([a-z0-9-]+)\.([a-z0-9-]+)(\.svc(?:\.[a-z0-9.-]*)?)?(?::(\d+))?(\/[\w./:-]*)?$/;
 /**
- * Matches a top-level domain. A two-part host that ends in one, such as `example.com`, is treated as a public domain
- * instead of a Service host such as `prometheus.monitoring`.
+ * Matches a top-level domain. This distinguishes a public host such as `example.com` from a Service host such as
+ * `prometheus.monitoring`.
  */
 const TOP_LEVEL_DOMAIN_PATTERN = /^(?:com|net|org|io|local|internal|cloud|[a-z]{2})$/;
 
@@ -46,7 +46,10 @@ export const buildPrometheusHeadersRow = (field: SourceField): ConversionRow => 
   inputs: { 'prometheus-headers': toActionsExpression('secrets.PROMETHEUS_HEADERS') },
 });
 
-/** Converts the setting that disables TLS verification for Prometheus, which has no equivalent here. */
+/**
+ * Builds the migration report row for a setting that disables TLS verification for Prometheus. This action always
+ * verifies certificates.
+ */
 export const convertSkipTlsVerification = (field: SourceField): readonly ConversionRow[] => {
   if (!isFieldSet(field)) return [];
   if (!isFieldTrue(field)) return [buildConvertedRow(field, 'Disabled.')];

@@ -92,8 +92,8 @@ const formatSeriesSelector = (metric: string, matchers: readonly SourceLabelMatc
   `${metric}{${[...new Set(matchers.map(formatSourceLabelMatcher))].join(', ')}}`;
 
 /**
- * True if the series counts each request once. Histogram buckets are cumulative, so they need one fixed `le`, and sums
- * of seconds or bytes do not count requests.
+ * True if the series counts each request once. Histogram buckets are cumulative, so they need one fixed `le`. Sums of
+ * seconds or bytes do not count requests.
  */
 const isRequestCounter = ({ metric, matchers }: Counter): boolean => {
   if (metric.endsWith('_bucket')) return matchers.some(({ label, operator }) => label === 'le' && operator === '=');

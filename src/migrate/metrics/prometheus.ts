@@ -27,8 +27,8 @@ import {
 } from './version-selectors.ts';
 
 /**
- * A minimum this small is the converted form of the condition `> 0`. On a request total, it only requires some traffic,
- * so the canary can meet it at any weight.
+ * The condition `> 0` is converted to a minimum this small. Such a minimum only requires some traffic, so the canary
+ * can meet it at any weight.
  */
 const NEAR_ZERO_THRESHOLD = 1e-9;
 
@@ -72,9 +72,8 @@ const stripParentheses = (node: QuerySyntaxNode | null): QuerySyntaxNode | null 
   node?.name === 'ParenExpr' ? stripParentheses(node.firstChild) : node;
 
 /**
- * Converts a threshold on a query that divides the canary's value by stable's to `max-decrease` and `max-increase`.
- * Returns null for any other query. A ratio of two totals is not converted either, because it changes with the canary
- * weight.
+ * Converts a threshold on the ratio canary/stable to `max-decrease` and `max-increase`. Returns null for any other
+ * query. A ratio of two totals is not converted either, because it changes with the canary weight.
  */
 const convertCanaryToStableRatio = (
   metric: ThresholdMetric,

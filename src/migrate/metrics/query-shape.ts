@@ -1,4 +1,5 @@
-// Infers from a PromQL query's syntax tree whether its result is a single series, a total, or depends on its range.
+// Infers from a PromQL query's syntax tree whether it returns a single series, returns a total, or depends on its
+// range.
 import { getRootExpressionNode } from '../../config/metrics/syntax.ts';
 import { listSyntaxNodes, parseTreeWithPlaceholders } from '../../promql/tree.ts';
 import {
@@ -55,14 +56,14 @@ const isSingleSeriesExpression = (
 /** True if the query returns at most one series, however many pods there are. */
 export const isSingleSeriesQuery = (query: string): boolean => {
   const root = parseRootExpression(query);
-  // A range vector counts as a single series, so that the query is not wrapped in an aggregation. Metric validation
-  // later reports it as an error.
+  // A range vector is treated as a single series, so that it is not wrapped in `min()` or `max()`. Metric validation
+  // later rejects the query.
   return root === null || isRangeVectorNode(root) || isSingleSeriesExpression(root, query);
 };
 
 /**
- * Returns the power by which the value grows with traffic or pod count. It is 1 for a sum, and 0 for an average or a
- * ratio of sums.
+ * Returns the exponent n for which a PromQL expression's value is proportional to traffic^n. It is 1 for a sum, count
+ * or rate, and 0 for a ratio of two sums.
  */
 const computeTrafficScalingExponent = (node: QuerySyntaxNode, query: string): number => {
   const name = getFunctionName(node, query);
@@ -81,8 +82,8 @@ export const isTrafficDependentTotal = (query: string): boolean => {
 };
 
 /**
- * True if a longer range changes the scale of the query's value, as with `increase` or `max_over_time`. `rate` and
- * `irate` are per second, so they are unaffected.
+ * True if a longer range may change the scale of the query's value, as with `increase` or `max_over_time`. Only `rate`
+ * and `irate` count as unaffected, because they are per second.
  */
 export const isRangeSensitiveQuery = (query: string): boolean =>
   listSyntaxNodes(parseTreeWithPlaceholders(query).top)

@@ -23,17 +23,20 @@ export interface ThresholdMetric {
   /** The query, with the controller's template variables substituted. */
   readonly query: string;
   readonly limits: ThresholdRange;
-  /** The metric's interval and failure limit. They are used only if it is converted to a `query` metric. */
+  /**
+   * The metric's interval and failure limit. They are dropped if the metric is converted to `requests` and `failures`
+   * counters.
+   */
   readonly timingConfig: ConfigValues;
   readonly isDryRun: boolean;
   /** The range of the original query, such as `1m`, which the `{{window}}` placeholder has replaced. */
   readonly range?: string;
   /**
-   * Shows whether all series or any one series must be within the limits. Unset if the controller reads a single
-   * series.
+   * Whether all series must be within the thresholds, or any one is enough. Unset if the original controller reads a
+   * single series.
    */
   readonly series?: 'all' | 'any';
-  /** True if the controller applied the limits only after the canary's first weight. */
+  /** True if the original controller applied the thresholds only after the canary's first weight. */
   readonly appliesAfterFirstWeight?: boolean;
 }
 
@@ -48,7 +51,7 @@ export const COMPARED_WITH_STABLE_NOTE =
 export const buildDryRunConfig = ({ isDryRun }: Pick<ThresholdMetric, 'isDryRun'>): ConfigValues =>
   isDryRun ? { 'dry-run': true } : {};
 
-/** Each metric is validated separately, so that an invalid one does not discard the others. */
+/** Validates one converted metric on its own, so that an invalid metric does not discard the others. */
 export const validateConvertedMetric = (
   rows: readonly ConversionRow[],
   { migrationContext, names }: MetricConversionContext,
@@ -66,8 +69,8 @@ export const buildSkippedMetricRow = (field: SourceField, name: string, why: str
   buildManualStepRow(field, `The metric \`${name}\` is not converted, because ${why}.`);
 
 /**
- * Adds `preset: auto` if no metric could be converted, so that a release does not lose its analysis. `address` is the
- * Prometheus URL to use if no row sets one.
+ * Adds `preset: auto` if no metric or check could be converted, so that a release does not lose its analysis. `address`
+ * is the Prometheus URL to use if none is configured yet.
  */
 export const withFallbackPreset = (
   field: SourceField,

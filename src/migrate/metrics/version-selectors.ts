@@ -70,9 +70,10 @@ const PROXY_METRIC_PATTERN = /^(?:nginx_ingress|traefik|envoy|haproxy|kong|apisi
 const POD_SUFFIX_PATTERN = String.raw`-\[[^\]]+\]\+(?:\(-\[[^\]]+\]\+\)|-\[[^\]]+\]\+)`;
 
 /**
- * Replaces a workload's or Service's name in a PromQL label value, and returns null if the name does not occur. The
- * last whole-word occurrence is replaced, because a namespace of the same name may precede it. In a hostname the
- * Service comes first, so the first occurrence is replaced.
+ * Replaces a workload's or Service's name in a PromQL label value. Returns null if the name does not occur.
+ *
+ * The last whole-word occurrence is replaced, because a namespace of the same name may precede it. In a hostname the
+ * Service comes first, so the first occurrence is replaced there.
  */
 const replaceNameInLabelValue = (value: string, name: string, replacement: string, suffix = ''): string | null => {
   if (!/^[a-z0-9.-]+$/.test(name)) return null;
@@ -97,8 +98,8 @@ const buildPodLabelMatcher = (metric: string): string | null => {
 };
 
 /**
- * True if a wildcard follows the name's placeholder in a label value. For stable, such a pattern becomes `checkout.*`,
- * which would also match `checkout-canary`.
+ * True if a wildcard follows a placeholder in a label value, as in `{{service}}.*`. For stable, that becomes
+ * `checkout.*`, which also matches `checkout-canary`.
  */
 const hasWildcardAfterPlaceholder = (value: string): boolean => /\}\}-?\.[*+]/.test(value);
 
@@ -155,9 +156,8 @@ const selectsOnlyCanary = ({ label, operator, value }: SourceLabelMatcher, names
   if (replaceNameInLabelValue(value, names.canaryService ?? '', '') !== null) return true;
   if (names.sharesLabelsWithStable === true || replaceNameInLabelValue(value, names.deployment, '') === null)
     return false;
-  // Under Flagger, a pod, workload or app label with the value `NAME` selects only the canary, because stable is called
-  // `NAME-primary`. That does not hold if the value ends in a wildcard, or for the Service called `NAME`, which does
-  // not belong to the canary.
+  // Flagger calls stable `NAME-primary`, so a pod, workload or app label with the value `NAME` selects only the canary.
+  // A value that ends in a wildcard selects both versions. The Service called `NAME` does not belong to the canary.
   const isExactWorkloadLabel =
     [POD_LABEL_PATTERN, WORKLOAD_LABEL_PATTERN, APP_LABEL_PATTERN].some((pattern) => pattern.test(label)) &&
     !/\.[*+]\$?$/.test(value);
@@ -212,7 +212,10 @@ const selectsStableSeries = (
   );
 };
 
-/** Rewrites a Flagger or Argo Rollouts query for the canary with placeholders, so that it works for either version. */
+/**
+ * Rewrites a Flagger or Argo Rollouts query so that it works for either version, by replacing the canary's names with
+ * placeholders.
+ */
 export const rewriteQueryForEitherVersion = (
   sourceQuery: string,
   names: CanaryIdentifiers,

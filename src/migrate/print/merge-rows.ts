@@ -1,4 +1,5 @@
-// Merges the conversion rows into one configuration, and drops the settings that fail validation.
+// Merges the settings from all rows of the migration report into one configuration, and drops those that fail
+// validation.
 import { INPUTS } from '../../config/inputs/inputs.ts';
 import type { AdapterCatalog } from '../../config/release/routes.ts';
 import { formatBacktickList } from '../../config/text/words.ts';
@@ -16,7 +17,7 @@ interface MergedSettings {
 
 export interface ValidatedRows {
   readonly rows: readonly ConversionRow[];
-  /** Null if the rows do not yield a valid configuration. */
+  /** The merged config file and step inputs. Null if the converted settings are not a valid configuration. */
   readonly settings: MergedSettings | null;
   readonly warnings: readonly string[];
 }
@@ -30,8 +31,8 @@ const toManualStepRow = (row: ConversionRow, text: string): ConversionRow => ({
 });
 
 /**
- * Flagger or Argo Rollouts may set a value for each metric or step, where this action has one setting for the whole
- * release. The first value is kept, and each later field with a different value is reported as a manual step.
+ * Keeps the first value of each setting, and reports later fields with a different value as manual steps. Flagger and
+ * Argo Rollouts allow some values per metric or step, where this action has one per release.
  */
 const withoutConflictingSettings = (rows: readonly ConversionRow[]): readonly ConversionRow[] => {
   const firstValues = new Map<string, Json>();
@@ -112,14 +113,14 @@ const getFindingSettingName = ({ at: { file, path } }: ConfigFinding): string =>
   file === GENERATED_CONFIG_PATH ? (path.split(/[.[]/)[0] ?? '') : file;
 
 /**
- * These settings cannot be dropped if they are invalid. Without them, the workflow would release something else, or
- * release it less safely.
+ * If one of these settings is invalid, `migrate` generates no files for the release. Without the setting, the workflow
+ * would release something else, or release it less safely.
  */
 const ESSENTIAL_SETTINGS = ['deployment', 'image', 'metrics', 'steps', 'strategy', 'keep-stable'];
 
 /**
- * Merges the rows and keeps the settings that pass validation. A row with an invalid setting becomes a manual step that
- * reports the error.
+ * Merges the settings of the migration report's rows, and keeps those that pass validation. A row with an invalid
+ * setting becomes a manual step that reports the error.
  */
 export const mergeAndValidateRows = (
   sourceRows: readonly ConversionRow[],

@@ -33,7 +33,10 @@ const needsControllerCutover = ({ tool, files }: ConvertedRelease): boolean =>
 const formatRowLocation = ({ field }: ConversionRow): string =>
   `${toMarkdownInlineCode(formatFieldLocation(field))} ${toMarkdownInlineCode(formatSourceFieldPath(field).replace(/^spec\./, ''))}`;
 
-/** Groups the rows of one status in file order. Fields with the same note share one table row. */
+/**
+ * Groups the migration report's rows of one status by their note, in file order. Fields with the same note share one
+ * table row.
+ */
 const groupRowsByNote = (
   rows: readonly ConversionRow[],
   status: ConversionStatus,
@@ -50,7 +53,10 @@ const groupRowsByNote = (
   ]);
 };
 
-/** Renders the rows of one status as a table, or as indented lines for the log. Returns null if there are none. */
+/**
+ * Renders the migration report's rows of one status as a table, or as indented lines for the log. Returns null if there
+ * are none.
+ */
 const renderRowsWithStatus = (
   rows: readonly ConversionRow[],
   status: ConversionStatus,

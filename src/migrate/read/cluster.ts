@@ -90,7 +90,10 @@ const describeFailedListings = (listings: readonly KindListing[]): readonly Skip
   return skipped;
 };
 
-/** Namespaces are read one at a time, because a cluster may have hundreds. */
+/**
+ * Reads the analysis templates, workloads and routes that the Canaries and Rollouts need. Namespaces are read one at a
+ * time, because a cluster may have hundreds.
+ */
 const readRelatedObjects = async (
   releases: readonly SourceObject[],
   routes: readonly ResourceKind[],
@@ -128,8 +131,8 @@ const readRelatedObjects = async (
 };
 
 /**
- * Reads the Canaries and Rollouts of a namespace, the templates that they refer to, and the objects that the cutover
- * script needs. An empty namespace means all namespaces. Secrets and ConfigMaps are never read.
+ * Reads a namespace's Canaries and Rollouts, the templates that they refer to, and the objects that the cutover script
+ * needs. If `namespace` is '', all namespaces are read. Secrets and ConfigMaps are never read.
  */
 export const readMigrationSourcesFromCluster = async (
   cluster: ListOnlyCluster,

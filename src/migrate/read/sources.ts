@@ -75,8 +75,8 @@ const CONVERTIBLE_SOURCE_PATTERN =
 /** Deployments and HelmReleases are read too, because they provide the image and the Flagger controller's settings. */
 const SUPPORTING_KIND_PATTERN = /\bkind["']?\s*:\s*["']?(?:Deployment|HelmRelease)\b/;
 /**
- * Matches a CustomResourceDefinition, so that `migrate` can skip it. The CRDs of Flagger and Argo Rollouts are long,
- * and mention the kinds that `migrate` searches for, so they would otherwise be parsed needlessly.
+ * Matches a CustomResourceDefinition, so that `migrate` does not parse it. The CRDs of Flagger and Argo Rollouts are
+ * long, and mention the kinds that `migrate` searches for.
  */
 const CRD_PATTERN = /^kind: *CustomResourceDefinition/m;
 /**
@@ -136,7 +136,9 @@ const parseWorkflowDocument = (file: string, text: string): Result<ParsedDocumen
   return ok({ content: toPlainData(tree), findLine: (path) => findKeyLineNumber(tree, path, tree.place.line ?? 1) });
 };
 
-/** Manifests are parsed as kubectl parses them, because the controller acts on the values that kubectl sent. */
+/**
+ * Manifests are parsed as kubectl parses them, because Flagger and Argo Rollouts act on the values that kubectl sent.
+ */
 const parseManifestDocument = (source: DocumentText): Result<ParsedDocument, ParseError> => {
   const document = readSingleDocument({ ...source, line: 1 });
   if (!document.ok) return problem({ line: document.problem.line, why: `Invalid YAML: ${document.problem.message}` });
@@ -192,8 +194,8 @@ const countSharedPathSegments = ({ file: firstFile }: SourceObject, { file: seco
 
 /**
  * Finds the object that `referrer` refers to by kind and name. Several may match, because files often omit the
- * namespace and repeat a name for each environment. An object that states the right namespace is preferred, and then
- * the one whose folder is nearest to the referrer's.
+ * namespace and repeat a name for each environment. An explicit namespace match wins, and then the file nearest to the
+ * referrer's.
  */
 export const findReferencedSource = (
   sources: readonly SourceObject[],

@@ -132,9 +132,11 @@ const isExportPartlyRejected = (responseBody: string): boolean => {
 export type OtlpExporter = (items: readonly object[], outbox: NotificationOutbox) => Promise<void>;
 
 /**
- * Creates the exporter for OTLP traces or metrics. Returns null if no endpoint is set, because OpenTelemetry's default
- * endpoint is never assumed. An invalid OTEL_* variable disables the export with a warning, and does not reject the
- * release, because the variable may be set for the whole runner and meant for other programs.
+ * Creates the exporter for OTLP traces or metrics. Returns null if no endpoint is set, or if the export is disabled.
+ * OpenTelemetry's default endpoint is never assumed.
+ *
+ * An invalid OTEL_* variable only disables the export with a warning, because it may be meant for other programs on the
+ * runner.
  */
 export const createOtlpExporter = (context: NotificationTargetContext, signal: OtlpSignal): OtlpExporter | null => {
   const readOption = createOtlpOptionReader(context, signal);

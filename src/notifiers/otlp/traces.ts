@@ -29,9 +29,9 @@ const TRACEPARENT_PATTERN = /^(?!ff)[\da-f]{2}-(?!0{32})([\da-f]{32})-(?!0{16})(
 /**
  * Returns the W3C trace parent for the rollout's spans, which is TRACEPARENT if that variable is valid.
  *
- * Otherwise the parent is the workflow run's span, with the ids that the OpenTelemetry Collector's GitHub receiver
- * derives for it (opentelemetry-collector-contrib at 045e588, receiver/githubreceiver/trace_event_handling.go). The
- * job's span cannot be the parent, because its id depends on the job's display name, which a step cannot read.
+ * Otherwise the parent is the workflow run's span. Its ids are derived as in the OpenTelemetry Collector's GitHub
+ * receiver (opentelemetry-collector-contrib at 045e588, receiver/githubreceiver/trace_event_handling.go). The job's
+ * span cannot be the parent, because its id depends on the job's display name, which a step cannot read.
  */
 const resolveTraceparent = ({ environment }: NotificationTargetContext): string => {
   const traceparent = environment['TRACEPARENT']?.trim() ?? '';
@@ -76,9 +76,8 @@ const buildTimelineSpan = (
 };
 
 /**
- * Builds the rollout's root span, and a child span with its outcome (the verdict span). A span can be exported only
- * once, so if the rollout halts, its root span ends there. If the rollout is finished later, only another verdict span
- * is added.
+ * Builds the rollout's root span, and a child span with its outcome. If the rollout halts, its root span ends there,
+ * because a span can be exported only once. Finishing the rollout later adds only another outcome span.
  */
 const buildRootAndVerdictSpans = (
   notification: Notification,

@@ -19,8 +19,8 @@ export interface ChatMessage {
 /** A chat service such as Slack or Teams. A `messageId` identifies a message in that service's own format. */
 export interface ChatClient {
   /**
-   * A secret that only this workflow has. It signs the id of the chat message, which is saved in the rollout state
-   * where others could edit it.
+   * A secret that only this workflow has. It is used to sign the chat message's id, because others could edit that id
+   * in the saved rollout state.
    */
   readonly secret: string;
   /**
@@ -37,8 +37,8 @@ const MESSAGE_MEMO_KEY = 'message';
 const SIGNATURE_LENGTH = 32;
 
 /**
- * The saved message id is signed, so that a user who can edit the rollout's state cannot make the action overwrite
- * another message or post to another channel.
+ * Signs a chat message's id before it is saved. Otherwise anyone who can edit the rollout state could make the action
+ * overwrite another message or post to another channel.
  */
 const signMessageId = ({ secret }: ChatClient, { facts }: Notification, messageId: string): string => {
   const payload = JSON.stringify([facts.namespace, facts.deployment, facts.id, messageId]);
@@ -68,9 +68,8 @@ const editMessageIfChanged = async (
 };
 
 /**
- * Keeps one chat message about the release up to date, and replies to it for events that need attention. If the message
- * cannot be edited, a new one is posted for the release's start, its end and each event that needs attention, but not
- * for steps.
+ * Keeps one chat message about the release up to date, and replies to it for events that need attention. If editing is
+ * not possible, the start, the end and each event that needs attention get a new message. Steps do not.
  */
 export const createChatNotifier =
   (chat: ChatClient): Notify =>
@@ -83,8 +82,8 @@ export const createChatNotifier =
     const messageId = memo.slice(SIGNATURE_LENGTH);
     if (memo === signMessageId(chat, notification, messageId)) {
       const sendReply = async (): Promise<unknown> => chat.reply?.(messageId, buildThreadReply(notification), outbox);
-      // The chat message is edited and the reply is sent concurrently. A job that is ending has no time to wait for two
-      // slow responses in a row, and a failure of one request must not prevent the other.
+      // The chat message's edit and the reply are sent concurrently, because an ending job has no time for two slow
+      // responses in a row. A failure of one request must not prevent the other.
       const requests = [
         editMessageIfChanged(chat, messageId, notification, outbox),
         latestEvent.calls ? outbox.sendOnce(latestEvent.key, sendReply) : null,

@@ -6,7 +6,10 @@ import { advanceReleaseTimeline, type ReleaseTimeline } from '../../report/notif
 import type { Ms } from '../../util/units.ts';
 import { createNotificationOutbox, DeliveryError } from './outbox.ts';
 
-/** The notifiers' saved state. Each key has the form `TARGET/KEY`, where TARGET is the notification target's name. */
+/**
+ * The saved record of which notifications were sent, and of their message ids. Each key has the form `TARGET/KEY`,
+ * where TARGET is the notification target's name.
+ */
 export type NotifierState = Readonly<Record<string, string>>;
 
 /** Delivers one release's notifications to all notification targets. */
@@ -115,8 +118,8 @@ interface DeliveryQueue {
 /** Slack accepts one message per second in a channel. */
 const MIN_DELIVERY_INTERVAL_MS: Ms = 1_000;
 /**
- * The delays between attempts to deliver a notification. The last delay repeats for as long as the job runs, because an
- * approval request must arrive even if no further notification follows it.
+ * The delays between attempts to deliver a notification. The last delay repeats until the job ends, because an approval
+ * request must arrive even if no later notification follows.
  */
 const RETRY_DELAYS_MS: readonly Ms[] = [1_000, 2_000, 8_000, 30_000, 60_000];
 const MAX_FAILURES_BEFORE_WARNING = 3;

@@ -3,8 +3,8 @@ import type { NotificationOutbox, NotificationTarget, PostOptions } from '../../
 import type { Ms } from '../../util/units.ts';
 
 /**
- * A `passing` failure is temporary, and a `refused` one is permanent. `unanswered` means that no response came, so the
- * notification may have been delivered.
+ * Why a notification was not delivered. `passing` is a temporary failure, and `refused` a permanent one. `unanswered`
+ * means that no response came, so the notification may have been delivered.
  */
 type DeliveryFailureKind = 'passing' | 'unanswered' | 'refused';
 
