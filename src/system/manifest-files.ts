@@ -58,8 +58,8 @@ const readManifestFiles = (workspace: string, paths: readonly string[]): Manifes
     const path = relative(workspace, fullPath);
     const text = decodeManifest(readFileSync(fullPath));
     if (text === null) return rejectManifestPath(`has a file that is not UTF-8: ${path}`);
-    // The size of all files is added up, because the manifest parser limits only each file, and many small files could
-    // exceed the total limit.
+    // The sizes of all files, with YAML aliases expanded, are added up. The manifest parser limits only each single
+    // file, so many small files could otherwise exceed the total limit.
     remainingBytes -= measureExpandedSize(text, remainingBytes);
     if (remainingBytes < 0)
       return rejectManifestPath(`is larger than ${MAX_MANIFEST_MIB} MiB when the YAML aliases in ${path} are expanded`);

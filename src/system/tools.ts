@@ -10,8 +10,8 @@ import { type FolderFiles, openPrivateFolder } from './private-folder.ts';
 export interface ToolsOptions extends ManifestRoots {
   readonly environment: EnvironmentVariables;
   /**
-   * Returns a kubeconfig with only the context in use. It is called for each Helm command, because credentials may be
-   * renewed.
+   * Returns a kubeconfig that contains only the context in use. The function is called for each Helm command, because
+   * credentials may have been renewed.
    */
   readonly exportKubeconfig: () => string;
 }

@@ -28,8 +28,8 @@ const unquoteLiteral = (text: string): string =>
   (/^["']/.test(text) ? text.slice(1, -1) : text).replace(/\\(.)/g, '$1');
 
 /**
- * Parses a JSONPath such as `$.a.b`, or its kubectl and jq spellings `{.a.b}`, `.a.b` and `a.b`. On failure, the
- * problem is the remainder that could not be parsed.
+ * Parses a JSONPath such as `$.a.b`, or its kubectl and jq spellings `{.a.b}`, `.a.b` and `a.b`. On failure, returns
+ * the rest of the text that could not be parsed.
  */
 export const parseJsonPath = (input: string): Result<JsonPath, string> => {
   const withoutBraces = input.trim().replace(/^\{(.*)\}$/, '$1');

@@ -14,7 +14,10 @@ const MS_PER_UNIT: Readonly<Record<string, Ms>> = {
   y: 31_536_000_000,
 };
 
-/** Parses a plain PromQL duration such as `1h30m` into milliseconds. Returns null for any other text. */
+/**
+ * Parses a plain PromQL duration such as `1h30m` into milliseconds. Returns 0 for an empty string, and null for any
+ * other text that is not a duration.
+ */
 export const parsePromqlDuration = (text: string): Ms | null => {
   const parts = [...text.matchAll(/(\d+)(ms|[smhdwy])/g)];
   if (parts.map(([part]) => part).join('') !== text) return null;

@@ -1,7 +1,8 @@
 /** Shorter values are not treated as secrets, because masking them would make messages unreadable. */
 const MIN_SECRET_LENGTH = 4;
 /**
- * This many consecutive characters of a secret are masked wherever they appear, because such a match is no coincidence.
+ * Any run of this many consecutive characters of a secret is masked wherever it appears, because a match of that length
+ * is no coincidence.
  */
 const FRAGMENT_LENGTH = 12;
 
@@ -24,7 +25,10 @@ export const createSecretRedactor = (secrets: readonly string[]): ((text: string
   };
 };
 
-/** Creates a redactor that masks only long secrets and their fragments. A short secret may be a common word. */
+/**
+ * Creates a redactor that masks only secrets of 12 or more characters, and their fragments. Shorter secrets stay
+ * visible, because they may be common words.
+ */
 export const createSecretFragmentRedactor = (secrets: readonly string[]): ((text: string) => string) => {
   const fragments = new Set(secrets.flatMap((secret) => listSecretFragments(toAsciiLowerCase(secret))));
   return (text) => (fragments.size === 0 ? text : maskSecretFragments(text, fragments));

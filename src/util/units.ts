@@ -1,6 +1,5 @@
 /**
- * A duration in milliseconds, or a timestamp in milliseconds since the Unix epoch if the name indicates a point in
- * time.
+ * A number of milliseconds: either a duration, or a timestamp since the Unix epoch. The variable's name shows which.
  */
 export type Ms = number;
 

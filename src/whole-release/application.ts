@@ -1,5 +1,4 @@
-// Gives one workflow job access to the application that it releases: the job's inputs, and the manifests or Helm
-// release that they name.
+// Loads and caches the Helm chart or manifests that a workflow job names in its `helm`, `apply` or `migrations` input.
 import { createFinding, type Finding } from '../findings/finding.ts';
 import type { KubeObject } from '../kube/objects/objects.ts';
 import type { ApplicationSpec, GeneratedDocument } from '../model/application.ts';
@@ -23,8 +22,8 @@ import {
 import type { SourceReader } from './source-reader.ts';
 
 /**
- * Records when this process first saw a Helm revision as pending, and when it last saw that Helm still had something to
- * wait for.
+ * The timestamps by which a Helm revision that is stuck in a pending status is detected: when it was first seen as
+ * pending, and when Helm last had something to wait for.
  */
 export interface PendingWatch {
   readonly firstSeenAt: Ms;
@@ -55,8 +54,8 @@ export interface Application {
   /** Returns the Helm client for a namespace, or null if there is no `helm` input. */
   getHelmClient(namespace: string): ResultOrFindings<HelmClient> | null;
   /**
-   * Loads the chart or manifests once and caches the result. `isInstall` means that no Helm release exists yet. In
-   * `images`, mutable tags such as `latest` are already resolved to digests.
+   * Loads the chart or manifests once and caches the result. `isInstall` means that no Helm release exists yet.
+   * `images` are the images to release, with mutable tags such as `latest` already resolved to digests.
    */
   loadSource(
     namespace: string,
@@ -69,8 +68,8 @@ export interface Application {
    */
   renderForPlan(helm: HelmClient, namespace: string, isInstall: boolean): Promise<ResultOrFindings<ReleaseSource>>;
   /**
-   * Puts documents with generated values, such as a Secret with a random password, into the cached rendering of the
-   * chart. Each replaces the document of the same object.
+   * Replaces objects in the cached rendering of the chart with these saved YAML documents. The documents hold values
+   * that the chart generates at random, such as a Secret's password.
    */
   useGenerated(documents: readonly GeneratedDocument[]): Promise<ResultOrFindings<ReleaseSource>>;
   readRevision(helm: HelmClient, number: number): Promise<ResultOrFindings<InstalledRevision>>;

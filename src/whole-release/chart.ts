@@ -79,10 +79,11 @@ export const readRollbackHooks = async (
 };
 
 /**
- * Parses a rendered chart, and decides whether Helm or the action runs its hooks. Pre-upgrade hooks must run once,
- * before the canary, so the action runs them and passes `--no-hooks` to Helm. That flag also skips the post-upgrade
- * hooks, so the action runs those too. The action also runs all hooks itself if a hook's delete policy could make Helm
- * delete data.
+ * Parses a rendered chart, and decides whether Helm or the action runs its hooks.
+ *
+ * Pre-upgrade hooks must run once, before the canary, so the action runs them and passes `--no-hooks` to Helm. That
+ * flag also skips the post-upgrade hooks, so the action runs those too. The action also takes over the hooks if a
+ * hook's delete policy could make Helm delete data.
  */
 const parseRenderedChart = async (
   reader: SourceReader,

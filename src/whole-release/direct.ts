@@ -20,7 +20,10 @@ export interface DirectReleaseOptions {
 const POLL_INTERVAL_MS: Ms = 1_000;
 const API_OUTAGE_TIMEOUT_MS: Ms = 60_000;
 
-/** Runs the tasks of one release step. Returns null if the step completed, and otherwise the reason why it stopped. */
+/**
+ * Runs the tasks of one phase of a release without a canary, such as `prepare` or `promote`. Returns null if the phase
+ * completed, and otherwise the reason why it stopped.
+ */
 const runApplicationStep = async (
   context: TaskContext,
   step: ApplicationStep,
@@ -61,7 +64,8 @@ const runApplicationStep = async (
 
 /**
  * Applies a release directly, without a canary. Returns null if everything is applied and ready, and otherwise the
- * reason for the failure. `isRolledBack` is true if the release failed before it changed any existing object.
+ * reason for the failure. `isRolledBack` is true if the release failed while preparing, before it changed any existing
+ * object. It is never true for a first release.
  */
 export const applyWithoutCanary = async (
   context: TaskContext,

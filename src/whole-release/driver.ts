@@ -1,4 +1,5 @@
-// Runs an application's release steps on behalf of the reconciler, which saves their progress.
+// Runs the tasks of a release with the `helm`, `apply` or `migrations` input, such as a migration or the Helm upgrade.
+// The rollout's reconcile loop calls this code and saves the progress.
 import { hasHashedEnvValues, withEnvValuesRestored } from '../kube/objects/env-digests.ts';
 import { createObjectRef, DEPLOYMENT } from '../kube/objects/objects.ts';
 import { type ApplicationProgress, type ApplicationStep, NO_APPLICATION_PROGRESS } from '../model/application.ts';
@@ -21,7 +22,7 @@ import { runTasksUntilBlocked, type Task, type TaskContext, type TaskRunResult }
 
 const MAX_LISTED_TASKS = 20;
 
-/** Appends to a failure's text the tasks that were not run because of it. */
+/** Appends to a failure message the titles of the tasks that have not completed. */
 export const appendRemainingTasks = (reason: Reason, remainingTasks: readonly Task[]): Reason => {
   const taskTitles = remainingTasks.flatMap(({ title }) => title ?? []);
   if (taskTitles.length === 0) return reason;
@@ -41,8 +42,8 @@ const toWriteOutcome = (step: ApplicationStep, { progress, result, remainingTask
   if (result.kind === 'waiting') return buildDoneOutcome(progress, { waitingFor: result.why });
   if (result.kind === 'unreachable') return { kind: 'failed', code: 'cluster-unreachable', reason: result.why };
   const { reason } = result;
-  // A failure in the `finish` step is only recorded. That step runs after the promotion, when traffic is back on
-  // stable, so the rollout can still clean up and release its lock.
+  // A failed task after the promotion (the `finish` step) is only recorded, and does not stop the rollout. Traffic is
+  // already back on stable, so the rollout can still clean up and release its lock.
   if (step === 'finish')
     return buildDoneOutcome({
       ...progress,

@@ -8,22 +8,25 @@ import { listWorkloadImages } from './objects/workloads.ts';
 
 export interface SecretMasker {
   addCommand(command: HelmCommand): void;
-  /** Registers every string in parsed Helm values as a possible secret. */
+  /**
+   * Registers the strings in parsed Helm values as possible secrets. Image settings are skipped, and so are ordinary
+   * words unless their key is named like a credential.
+   */
   addValues(values: unknown): void;
   /** Registers the values in a Helm values file by pattern matching, because the file may not be valid YAML. */
   addValuesFile(text: string): void;
   /** Registers the data of Secrets. The names and images of all objects are treated as public, and are never masked. */
   addObjects(objects: readonly KubeObject[]): void;
-  /** Masks a pod log. It hides the data of Secrets, and values whose name or shape suggests a credential. */
+  /** Masks secrets in a pod log: the data of Secrets, and values whose name or format suggests a credential. */
   hideCredentials(text: string): string;
   /**
-   * Masks an API server message. Besides credentials, it hides every Helm value and variable that is not an ordinary
-   * word.
+   * Masks secrets in an API server message. Besides credentials, Helm values and the command's environment variables
+   * are hidden, except for ordinary words, object names and images.
    */
   hideValues(text: string): string;
   /**
-   * Masks a tool's error. It also hides random-looking strings, because the error may quote files that the action has
-   * not read.
+   * Masks secrets in the error of a tool such as Helm. Random-looking strings are hidden too, because the error may
+   * quote files that the action has not read.
    */
   hideInToolError(text: string): string;
 }
@@ -50,8 +53,8 @@ const IMAGE_KEY = /(?:image|tag|repository|registry|digest|version)$/i;
 const REFERENCE_KEY = /(?:name|ref|path|topologykey)$|^existing|^key$/i;
 const BOOLEAN_OR_NULL = /^(?:true|false|null|none)$/i;
 /**
- * Matches the runs of letters and digits in a secret. Each run is also masked on its own, because a tool may quote,
- * truncate or split the secret.
+ * Matches a run of six or more letters and digits. If a secret contains a run with both, that run is also masked on its
+ * own, because a tool may truncate or split the secret.
  */
 const ALPHANUMERIC_RUN = /[A-Za-z0-9]{6,}/g;
 /**

@@ -36,8 +36,8 @@ export interface RenderedChart {
 export interface ReleaseSource {
   readonly digest: string;
   /**
-   * The chart's digest as the action computed it at commit bbafa646. It is needed to recognise a rollout that was
-   * started by that version of the action.
+   * The chart's digest as an earlier version of the action (commit bbafa646) computed it. The digest is needed to
+   * recognise a rollout that this earlier version started.
    */
   readonly earlierDigest?: string;
   /** The release's objects, excluding the migrations. */
@@ -163,8 +163,8 @@ const hasPreUpgradeHookAnnotation = (job: KubeObject): boolean =>
   /\bPreSync\b/.test(getObjectAnnotation(job, 'argocd.argoproj.io/hook') ?? '');
 
 /**
- * Separates a release's migration Jobs from its other objects. Jobs that `migrations` names by file are added to the
- * migrations, with their images replaced by those in `images`.
+ * Separates a release's migration Jobs from its other objects. If the `migrations` input names a manifest file, the
+ * Jobs in that file are added, with their images replaced by those in `images`.
  */
 export const separateMigrations = async (
   reader: SourceReader,

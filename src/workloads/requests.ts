@@ -26,8 +26,8 @@ export const buildNotLockedError = (ref: ObjectRef): PlannedRequests =>
   problem(`${formatObjectRef(ref)} is not locked by this run, so it was not changed.`);
 
 /**
- * Plans the deletion of an object, but only if it carries this run's fencing token. The delete has preconditions from
- * the read that showed the token, so it fails if the object has been replaced or changed since.
+ * Plans the deletion of an object, but only if its lock label or annotation names this run. The delete request has
+ * preconditions from that same read, so it fails if the object has been replaced or changed since.
  */
 export const planObjectDeletion = (
   cache: ObjectCache,
@@ -55,7 +55,8 @@ export const combinePlannedRequests = <Item>(
 };
 
 /**
- * Builds a JSON patch that applies only to the object with this UID, and only while it has this run's fencing token.
+ * Builds a JSON patch that applies only to the object with this UID, and only while its lock label or annotation names
+ * this run.
  */
 export const buildFencedPatch = (
   object: KubeObject,

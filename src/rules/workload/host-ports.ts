@@ -72,8 +72,8 @@ const hasNodeAntiAffinityTo = (pod: Partial<PodSpec>, labels: Readonly<Record<st
   );
 
 /**
- * Returns `all` if the new pods' anti-affinity matches both versions, and `from stable` if it matches only stable's
- * pods. Returns null if it does not match stable's.
+ * Returns `all` if the required anti-affinity of the new version's pods matches both stable and canary pods, and `from
+ * stable` if it matches only stable's. Returns null if it does not match stable's pods.
  */
 const detectAntiAffinityScope = (cache: ObjectCache, target: Target): 'all' | 'from stable' | null => {
   const stable = findVersionDeployment(cache, target, 'stable');

@@ -17,8 +17,8 @@ import { type CheckContext, defineRule, type ReportFinding } from '../define-rul
 const formatPodCount = (count: number): string => `${count} ${count === 1 ? 'pod' : 'pods'}`;
 
 /**
- * With `route: replicas`, the existing canary Deployment's pods leave the Service before the first new pod is ready,
- * which reduces capacity.
+ * Reports the capacity that is lost with `route: replicas` if the user's canary Deployment already runs pods. Those
+ * pods leave the Service before the first new pod is ready.
  */
 const checkExistingCanaryCapacity = ({ target, plan }: CheckContext, report: ReportFinding): void => {
   if (target.pair === null || target.canaryService !== null || plan === null) return;

@@ -12,8 +12,8 @@ import { toSanitizedLine } from '../../workloads/deployment/read/shape.ts';
 import { defineRule } from '../define-rule.ts';
 
 /**
- * A startup probe counts too, because a container is not ready until it has passed (kubernetes v1.34.3,
- * pkg/kubelet/prober/prober_manager.go).
+ * True if the container has a readiness or startup probe. A startup probe counts, because a container is not ready
+ * until that probe succeeds (kubernetes v1.34.3, pkg/kubelet/prober/prober_manager.go).
  */
 const hasReadinessOrStartupProbe = ({ readinessProbe, startupProbe }: Container): boolean =>
   isRecord(readinessProbe) || isRecord(startupProbe);

@@ -88,7 +88,7 @@ const subtractNames = (names: ReadonlySet<string>, others: ReadonlySet<string>):
 
 interface PodComparison {
   readonly where: string;
-  /** The pod as sent in the dry run. `admitted` is the pod that the API server returned. */
+  /** The sample pod as it was sent to the API server in a dry run, before admission changed it. */
   readonly sent: UnknownRecord;
   readonly admitted: KubeObject;
   readonly stable: Deployment;
@@ -171,8 +171,8 @@ export const sidecarsCheck = defineRule({
   check: (context, report) => {
     const comparison = buildPodComparison(context);
     if (comparison === null) return;
-    // Injected sidecars are listed only for `command: plan`, as information. A sidecar is harmless if stable has it
-    // too, and `checkSidecarMismatch` reports the others.
+    // Injected sidecars are listed only for `command: plan`, as information. A sidecar that both versions have is
+    // harmless, and `checkSidecarMismatch` reports a sidecar that only one version has.
     if (context.spec.command === 'plan') reportInjectedSidecars(comparison, report);
     checkSidecarMismatch(comparison, report);
     checkCanaryOnlyMutations(comparison, report);

@@ -21,10 +21,11 @@ const listReadinessGates = (spec: Partial<PodSpec>): readonly string[] =>
   listObjectItems(spec.readinessGates).flatMap(({ conditionType }) => asString(conditionType) ?? []);
 
 /**
- * Reports an AWS target group readiness gate that the canary's pods could never satisfy. A gate is reported only if
- * stable's running pods have it too. In a namespace with the gate injection label, the AWS Load Balancer Controller
- * removes its legacy gates from new pods, so a gate in the template may never reach a pod
- * (aws-load-balancer-controller, docs/deploy/pod_readiness_gate.md).
+ * Reports an AWS target group readiness gate that the canary's pods could never satisfy.
+ *
+ * A gate is reported only if stable's running pods have it too, because a gate in the pod template may never reach a
+ * pod. In a namespace with the gate injection label, the AWS Load Balancer Controller removes its legacy gates from new
+ * pods (aws-load-balancer-controller, docs/deploy/pod_readiness_gate.md).
  */
 export const checkTargetGroupReadinessGates = (
   { cache, target }: CheckContext,
@@ -75,8 +76,8 @@ const DEFAULT_PROGRESS_DEADLINE_MS = 600_000;
 const checkProgressDeadline = ({ spec, target }: CheckContext, report: ReportFinding, stable: Deployment): void => {
   const deadlineMs = 1_000 * (asBuiltInKind('Deployment', stable.object).spec?.progressDeadlineSeconds ?? 0);
   const { readyTimeoutMs } = spec;
-  // With `until: promotion`, a long `ready-timeout` allows for another tool to update stable, not for slow pods. A
-  // `progressDeadlineSeconds` of at least the default is then not reported as too short.
+  // With `until: promotion`, `ready-timeout` may be long because it includes the wait for another tool to update
+  // stable. A `progressDeadlineSeconds` of 10 minutes (the default) or more is then not reported as too short.
   const isTimeoutForExternalUpdate =
     spec.conduct.until?.kind === 'promotion' && deadlineMs >= DEFAULT_PROGRESS_DEADLINE_MS;
   if (deadlineMs === 0 || deadlineMs >= readyTimeoutMs || isTimeoutForExternalUpdate) return;

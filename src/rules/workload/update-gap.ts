@@ -43,7 +43,10 @@ interface AvailabilityGap {
 const describeMaxUnavailable = ({ replicas }: UpdateSettings): string =>
   `allows ${replicas === 1 ? 'its only pod' : `all ${replicas} pods`} to be unavailable during an update (maxUnavailable and maxSurge)`;
 
-/** Describes how an update could leave the Deployment without a ready pod. Returns null if one remains throughout. */
+/**
+ * Describes how a rolling or Recreate update could leave the Deployment without a ready pod. Returns null if a ready
+ * pod always remains, or if a RollingUpdate Deployment has no replicas.
+ */
 const findAvailabilityGap = (update: UpdateSettings): AvailabilityGap | null => {
   if (usesRecreateStrategy(update))
     return {
@@ -111,9 +114,9 @@ const canAcceptDowntime = (plan: Plan): boolean => plan.abilities.allTraffic && 
 type GapConsequence = Pick<Finding, 'allow'> & { readonly text: string; readonly advice?: string };
 
 /**
- * Describes the effect on users if stable has no ready pod during its update, and chooses the finding's `allow` entry.
- * Reports suggest that entry to the user. An entry that could cause an outage is therefore set only if the workflow
- * already lists it.
+ * Describes the effect on users if stable has no ready pod during its update, and chooses the `allow` entry that
+ * accepts the finding. Because reports suggest that entry to the user, an entry that could cause an outage is chosen
+ * only if the workflow already lists it.
  */
 const assessGapConsequence = (plan: Plan, gap: AvailabilityGap, allow: readonly string[]): GapConsequence => {
   const allowedEntry = [gap.allow, gap.rule].find((entry) => isListedInAllowInput(entry, allow));
@@ -144,10 +147,9 @@ const assessGapConsequence = (plan: Plan, gap: AvailabilityGap, allow: readonly 
 };
 
 /**
- * True if the canary's pods can serve the traffic while stable's pods are replaced. With `route: replicas` they keep
- * serving during stable's update, and at a weight of 50% or more there are at least as many of them as of stable's. A
- * strategy with `maxSurge: 0` does not qualify, because like Recreate it signals that the two versions must not run
- * together.
+ * True if the canary's pods can serve the traffic while stable's pods are replaced. That requires `route: replicas` and
+ * a last step of at least 50%, where the canary has as many pods as stable or more. A strategy with `maxSurge: 0` does
+ * not qualify, because like Recreate it signals that the two versions must not run together.
  */
 const isCoveredByCanary = ({ abilities, steps }: Plan, update: UpdateSettings): boolean =>
   abilities.unit === 'pods' &&

@@ -17,7 +17,7 @@ import {
   withMetadataAddressCheck,
 } from './refused-address.ts';
 
-/** No valid response is this large. A metrics provider that sends more is broken or hostile. */
+/** The default size limit for a response body. A metrics provider that sends more is broken or hostile. */
 const MAX_BODY_BYTES = 16 * 1024 * 1024;
 const DEFAULT_RETRIES = 2;
 
@@ -31,8 +31,8 @@ export interface HttpSettings {
 
 /**
  * Creates the HTTP client for everything except the Kubernetes and GitHub APIs. Redirects are not followed, so a 3xx is
- * returned without a body. Network errors and 5xx responses are retried within `timeoutMs`, which limits the whole
- * call. A user and password in the URL become a Basic auth header.
+ * returned without a body. By default, only `get` retries network errors and 5xx responses. `timeoutMs` limits the
+ * whole call, including retries. A user and password in the URL become a Basic auth header.
  */
 export const createHttpClient = (settings: HttpSettings): Http<string | Buffer> & AnyMethodHttp => {
   const agents = new Map<string, HttpAgent>();
@@ -162,7 +162,10 @@ const fetchWithAgent = async (
   return { status: response.status, body: await response.text(), retryAfter: response.headers.get('retry-after') };
 };
 
-/** A 5xx response with a Retry-After header is not retried here. The caller decides when to retry it. */
+/**
+ * True if a failed request should be retried at once. A 5xx response with a Retry-After header is not, because the
+ * caller decides when to retry it.
+ */
 const isTransientError = (error: Error): boolean => {
   if (error instanceof ServerError) return error.answer.kind === 'answer' && error.answer.retryAfterMs === null;
   const { code, type } = getErrorCodeAndType(error);

@@ -14,7 +14,7 @@ const buildMetadataBlockList = (): BlockList => {
   list.addAddress('100.100.100.200', 'ipv4');
   list.addAddress('168.63.129.16', 'ipv4');
   list.addAddress('192.0.0.192', 'ipv4');
-  // A network with NAT64 can also reach the IPv4 link-local range through this prefix.
+  // On a network with NAT64, this IPv6 prefix also reaches the IPv4 link-local range (169.254.0.0/16).
   list.addSubnet('64:ff9b::a9fe:0', 112, 'ipv6');
   return list;
 };

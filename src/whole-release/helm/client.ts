@@ -20,7 +20,10 @@ export interface HelmClient {
    * be installed first.
    */
   render(isInstall: boolean): AsyncHelmResult<HelmRelease | null>;
-  /** Runs `helm upgrade`. If `rendering` is set, Helm applies those manifests instead of the ones it renders. */
+  /**
+   * Runs `helm upgrade`. If `rendering` is set, Helm applies the manifests in it instead of its own rendering of the
+   * chart.
+   */
   upgrade(runsHooks: boolean, rendering: RenderedManifests | null): AsyncHelmResult<null>;
   rollback(revision: number, runsHooks: boolean): AsyncHelmResult<null>;
 }
@@ -82,7 +85,8 @@ export const createHelmClient = (context: HelmContext): HelmClient => {
       const postRenderer = rendering === null ? ok(null) : await writeHelmPostRenderer(context, folder, rendering);
       if (!postRenderer.ok) return postRenderer;
       let finalFlags = flags;
-      // The user's post-renderer is dropped because it has already processed these manifests.
+      // The user's post-renderer is dropped, because the saved manifests that Helm will apply have already passed
+      // through it.
       if (postRenderer.value !== null)
         finalFlags = [...omitHelmFlags(flags, POST_RENDERER_FLAGS), ...postRenderer.value.flags];
       if (!runsHooks) finalFlags = [{ name: '--no-hooks', value: null }, ...omitHelmFlags(finalFlags, ['--no-hooks'])];

@@ -1,6 +1,6 @@
-// A chart that calls `randAlphaNum` or `genCA` renders different values each time. A database that starts before the
-// canary and the app that Helm upgrades afterwards must get the same values, so the first rendering of such objects is
-// reused.
+// Detects and preserves the values that a chart generates anew on each render, for example with `randAlphaNum` or
+// `genCA`. The first rendering of those objects is reused. Otherwise a database that starts before the canary could get
+// another password than the app that Helm upgrades afterwards.
 
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { GeneratedDocument } from '../../model/application.ts';
@@ -83,7 +83,10 @@ const serializeWithoutAnnotations = (object: KubeObject): string =>
 const readSecretData = (secret: KubeObject): Readonly<Record<string, unknown>> =>
   secret.kind === 'Secret' ? asRecord(withStringDataEncoded(secret)['data']) : {};
 
-/** Finds the documents of `release` that differ in a second rendering of the same chart and values. */
+/**
+ * Finds the rendered documents with generated values, such as random passwords, by comparing two renderings of the same
+ * chart and values. Differences in annotations are ignored.
+ */
 export const findDocumentsWithGeneratedValues = async (
   tools: Tools,
   release: HelmRelease,

@@ -59,7 +59,7 @@ const fetchChartArchive = (context: HelmContext, chart: string): AsyncHelmResult
         ? ['pull', chart, destination, ...forwardFlags(DOWNLOAD_FLAGS)]
         : ['package', chart, destination];
     let result = await runHelm(context, folder, words);
-    // Chart dependencies are updated only if packaging fails without that. This mimics `helm upgrade
+    // Chart dependencies are updated only after `helm package` has failed. This mimics `helm upgrade
     // --dependency-update`, which updates them only if one is missing. With the same flag, `helm package` would always
     // update them.
     if (result.kind === 'failed' && localEntry !== null && has('--dependency-update'))

@@ -93,13 +93,16 @@ export const buildWriteAsHelm = (
 };
 
 /**
- * True if the action created this object before a canary started. The action at commit bbafa646 cleared the
- * `managedFields` of such objects.
+ * True if the action created this object before a canary started. An earlier version of the action (commit bbafa646)
+ * cleared the `managedFields` of these objects.
  */
 const wasCreatedBeforeCanary = (live: KubeObject): boolean =>
   getObjectAnnotation(live, CREATED_BY_ANNOTATION) !== undefined;
 
-/** Lists the field managers that represent the action, which `buildFieldHandOverPatch` removes. */
+/**
+ * Lists the `managedFields` managers under which the action's own writes to this object are recorded.
+ * `buildFieldHandOverPatch` removes those managers.
+ */
 const listOwnFieldManagers = (live: KubeObject): readonly string[] =>
   wasCreatedBeforeCanary(live) ? [OWN_FIELD_MANAGER, UNKNOWN_MANAGER] : [OWN_FIELD_MANAGER];
 
@@ -123,7 +126,8 @@ export const buildFieldHandOverPatch = (ref: ObjectRef, live: KubeObject): Write
   const { managedFields = [], resourceVersion = '' } = live.metadata;
   const otherManagers = managedFields.filter(({ manager = '' }) => !listOwnFieldManagers(live).includes(manager));
   if (otherManagers.length === managedFields.length && !needsManagedFieldsRepair(live)) return null;
-  // `managedFields` must not become empty, so Helm is listed as the owner of a label that it always sets.
+  // If no other field manager remains, Helm is listed as the owner of a label that it always sets, because
+  // `managedFields` must not become empty.
   const placeholder = {
     manager: HELM_MANAGER,
     operation: 'Apply',

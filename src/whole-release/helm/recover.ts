@@ -1,6 +1,6 @@
-// Helm rejects every upgrade of a release that a killed process left pending. The usual fix, `helm rollback`, deletes
-// the objects that exist only in the pending revision. The revision is marked as failed instead, which changes no other
-// object.
+// Recovers a Helm release that a killed process left in a pending status, in which Helm rejects every upgrade. The
+// pending revision is marked as failed, which changes no other object. The usual fix, `helm rollback`, would delete the
+// objects that exist only in that revision.
 import { hasJobEnded } from '../../kube/objects/job-outcome.ts';
 import { createObjectRef, JOB, type KubeObject } from '../../kube/objects/objects.ts';
 import type { CallProblem } from '../../ports/cluster.ts';
@@ -32,7 +32,10 @@ export type RevisionRecovery =
   /** The credentials cannot modify Helm's release storage. `advice` explains how to unblock the release manually. */
   | { readonly kind: 'blocked'; readonly advice: string };
 
-/** Helm may outlive the process that started it. Once it has no workload to wait for, it exits within this time. */
+/**
+ * The time allowed for a Helm process to exit once it has no workload to wait for. Helm may outlive the process that
+ * started it.
+ */
 const HELM_EXIT_GRACE_MS: Ms = 30_000;
 
 /** True if a run of this action started the revision, or if Helm started it to roll back that run's failed upgrade. */

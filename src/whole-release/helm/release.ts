@@ -8,8 +8,8 @@ export interface HelmRelease {
   /** The user-supplied values that Helm stores with the revision. */
   readonly config: UnknownRecord;
   /**
-   * The chart's metadata, values and files, as Helm prints them. The action at commit bbafa646 computed a release's
-   * digest from these, so they are needed to recognise a rollout that it started.
+   * The chart's metadata, values and files, as Helm prints them. An earlier version of the action (commit bbafa646)
+   * computed a release's digest from them. They are kept to recognise a rollout that this earlier version started.
    */
   readonly sources: UnknownRecord;
   readonly isServerSide: boolean;

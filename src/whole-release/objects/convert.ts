@@ -1,5 +1,5 @@
-// Has kubectl or Helm convert the documents that the built-in manifest parser rejects. Neither tool contacts a cluster.
-// The text may contain secrets, so it is passed on stdin and the tools' errors are discarded.
+// Uses kubectl or Helm to convert YAML documents that the built-in manifest parser rejects. Neither tool contacts a
+// cluster. The text may contain secrets, so it is passed on stdin and the tools' errors are discarded.
 import { estimateMaxAliasExpansion } from '../../kube/manifests/alias-bound.ts';
 import {
   type Conversions,
@@ -92,8 +92,8 @@ const convertWithHelm: YamlConverter = async (folder, document) => {
 };
 
 /**
- * Neither kubectl nor Helm limits how many bytes YAML aliases add, so a document with many aliases is not passed to
- * them.
+ * True if a YAML document that the built-in parser rejected can safely be passed to kubectl or Helm. A document with
+ * many aliases cannot, because neither tool limits how many bytes aliases expand to.
  */
 const canToolsConvertDocument = ({ kind, source }: ManifestParseError): boolean =>
   kind === 'invalid' &&
@@ -103,8 +103,8 @@ const canToolsConvertDocument = ({ kind, source }: ManifestParseError): boolean 
     MAX_MANIFEST_BYTES / MAX_CONVERSIONS + source.text.length;
 
 /**
- * Has kubectl or Helm convert each YAML document that the built-in parser rejects. Stops at the first document that
- * they cannot convert either, because the whole file then fails anyway.
+ * Uses kubectl or Helm to convert each YAML document that the built-in parser rejects. Stops at the first document that
+ * neither tool can convert, because the whole file then fails anyway.
  */
 export const convertRejectedDocuments = async (
   tools: Tools,

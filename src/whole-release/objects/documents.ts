@@ -29,8 +29,8 @@ const formatManifestLocation = (file: string, line: number, source: DocumentText
 };
 
 /**
- * Error messages start with `file:line`. `readManifestObjects` adds a fallback to kubectl or Helm for documents that
- * this function rejects.
+ * Parses the Kubernetes objects in a manifest with the built-in parser only. Error messages start with `file:line`.
+ * `readManifestObjects` also falls back to kubectl or Helm.
  */
 export const parseKubeObjects = (
   file: string,

@@ -140,8 +140,8 @@ export const threeWayMerge = (lastApplied: UnknownRecord, desired: KubeObject, l
 const MERGE_KEY_NAMES: ReadonlySet<string> = new Set([...MERGE_KEYS.values(), 'port', 'containerPort']);
 
 /**
- * Keeps an object's keys and list merge keys, but drops its other values. Used as `lastApplied` in a three-way merge,
- * the result removes the same fields as the full object.
+ * Reduces an object to its field names: every value becomes 0, except the merge keys of list items, such as `name`. As
+ * `lastApplied` in a three-way merge, the result removes the same fields as the full object would.
  */
 export const toFieldSkeleton = (value: unknown, isListItem = false): unknown => {
   if (Array.isArray(value)) return value.map((item) => toFieldSkeleton(item, true));

@@ -1,6 +1,6 @@
-// Saves each object's previous version in an annotation, for `command: rollback`. That version may contain a password
-// that the release removed, and annotations are widely readable. It is therefore encrypted with a key that is stored in
-// a Secret.
+// Saves each object's previous version in an annotation, for `command: rollback`. The annotation is encrypted where
+// possible, with a key that is stored in a Secret. Annotations are widely readable, and the previous version may
+// contain a password that the release removed.
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { ANNOTATION_PREFIX } from '../../kube/objects/fencing-tokens.ts';
@@ -73,8 +73,9 @@ export const readPreviousVersion = (live: KubeObject, { digest, key }: RecordKey
 };
 
 /**
- * Saves an object's previous version in an annotation, for `command: rollback`. A Secret's previous version is never
- * saved. If the same release writes an object again, the first saved version is kept.
+ * Saves an object's previous version in an annotation, for `command: rollback`. Nothing is saved for a Secret, or if
+ * the annotations would exceed their size limit. If the same release writes an object again, the first saved version is
+ * kept.
  */
 export const withPreviousVersionAnnotation = (
   next: KubeObject,

@@ -1,5 +1,5 @@
-// The release record is an annotation on stable that lists the objects of the last application release. It contains
-// only their names, and outlives the rollout.
+// This annotation on stable lists the objects of the last release that was made from a Helm chart, manifests or the
+// `followers` input. It holds their names but not their content, and remains after the rollout ends.
 import { ANNOTATION_PREFIX, computeShortHash } from '../../kube/objects/fencing-tokens.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { withoutRestartMarkers } from '../../kube/objects/restarts.ts';

@@ -58,7 +58,8 @@ export const isHookProtectedFromDeletion = (hook: KubeObject): boolean =>
   mayOwnVolumeClaims(hook) || (hasKeepResourcePolicy(hook) && !isJobKind(hook) && hook.kind !== 'Pod');
 
 /**
- * True if a rollback must not replace this hook. A rollback protects more kinds than an upgrade does, such as Secrets.
+ * True if a rollback must not delete and recreate this Helm hook. A rollback protects more kinds than an upgrade does,
+ * for example Secrets.
  */
 export const isHookRetainedOnRollback = (hook: KubeObject): boolean =>
   isHookProtectedFromDeletion(hook) || (!isStatelessKind(hook) && hook.kind !== 'Pod');

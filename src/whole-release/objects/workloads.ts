@@ -72,7 +72,10 @@ export const withWorkloadImages = (object: KubeObject, images: readonly Containe
   return withWorkloadPodSpec(object, { ...spec, ...Object.fromEntries(lists) });
 };
 
-/** Finds each container that runs the repository of one of `images`, and pairs it with that image. */
+/**
+ * Pairs each container of a workload with the entry of `images` that has the same image repository. Containers without
+ * a match are left out.
+ */
 export const matchImagesByRepository = (object: KubeObject, images: readonly string[]): readonly ContainerImage[] => {
   const matches: ContainerImage[] = [];
   for (const { container, image: currentImage } of listWorkloadImages(object)) {

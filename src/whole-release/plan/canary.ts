@@ -1,4 +1,5 @@
-// Passes the application's Deployment to the regular pre-flight checks, and adds the application to the resulting plan.
+// Connects a release of several objects, such as a Helm chart, to the regular pre-flight checks. Passes them the
+// release's Deployment, and adds the other objects to the resulting rollout plan.
 import type { RuleId } from '../../findings/catalog/index.ts';
 import type { Finding } from '../../findings/finding.ts';
 import { getImageRepository } from '../../kube/objects/image-name.ts';
@@ -22,8 +23,9 @@ import type { ApplicationPlan } from './plan.ts';
 import type { PlanningContext } from './planning.ts';
 
 /**
- * Selects the `image` entries that apply to stable. A container of stable gets a new image if it already runs that
- * image's repository. An image whose repository only the `followers` workloads run is left out.
+ * Selects the entries of the `image` input that apply to stable. A container of stable gets a new image if it already
+ * runs an image from the same repository. An image is left out if only the other workloads, from the `followers` input,
+ * use its repository.
  */
 const selectImagesForStable = (
   { spec, stable }: PlanningContext,
@@ -47,8 +49,8 @@ const selectImagesForStable = (
 };
 
 /**
- * Adds the Helm chart's objects and Deployment to the spec. From these, the pre-flight checks determine which version
- * serves users during the promotion, and which update strategy stable will use.
+ * Adds the Helm chart's objects and Deployment to the rollout's configuration. Pre-flight uses them to determine which
+ * version serves users during the promotion, and which update strategy stable will use.
  */
 const buildSpecWithChart = (
   { application, namespace, spec }: PlanningContext,
@@ -66,7 +68,10 @@ const buildSpecWithChart = (
   return { ...spec, chart };
 };
 
-/** Returns null if stable does not change, because there is then nothing for a canary to test. */
+/**
+ * Builds the configuration with which pre-flight plans the canary. Returns null for a first release or if stable's pods
+ * do not change, because there is then nothing for a canary to test.
+ */
 export const buildCanarySpec = (planning: PlanningContext, applicationPlan: ApplicationPlan): Spec | null => {
   const { rolloutId, namespace } = planning;
   const spec = buildSpecWithChart(planning, applicationPlan);
@@ -133,8 +138,8 @@ export const overlayPlannedObjects = (cluster: Cluster, { items, plan }: Applica
       const value = findPlannedObject(ref);
       return value === undefined ? cluster.read(ref, signal) : { kind: 'ok', value };
     },
-    // The workloads in `followers` are listed with their new images, so that the pre-flight checks do not report them
-    // as staying on the old image.
+    // The other workloads that get the image (the `followers` input) are listed with their new images. Otherwise
+    // pre-flight would report that they stay on the old image.
     list: async (ref, signal) => {
       const listResult = await cluster.list(ref, signal);
       if (listResult.kind !== 'ok' || plan.via !== 'followers') return listResult;
@@ -171,8 +176,8 @@ export const addApplicationToPreflight = (
   const { manifest, ...target } = rolloutPlan.target;
   const plannedApplication =
     plan.helm !== undefined && ownsRoute ? { ...plan, helm: { ...plan.helm, ownsRoute } } : plan;
-  // For `command: rollback`, the manifest hash is left out of the rollout's target, because `isRollbackRelease`
-  // recognises a rollback as a pod template without that hash.
+  // For `command: rollback`, the manifest hash is not saved with the rollout, because `isRollbackRelease` recognises a
+  // rollback by a pod template that has no manifest hash.
   const version = manifest === undefined || spec.command === 'rollback' ? {} : { manifest };
   return {
     ...preflightResult,

@@ -1,4 +1,5 @@
-// Compares a whole desired release with the cluster, and rejects it if any of its objects could not be applied.
+// Compares all objects of a Helm chart or of the manifests with the cluster, and rejects the release if one of them
+// could not be applied.
 
 import { createFinding, type Finding, hasErrors } from '../../findings/finding.ts';
 import {
@@ -73,9 +74,9 @@ const toPlannedMigration = (
   const ttl = isJobKind(ref) ? asCount(asRecord(object['spec'])['ttlSecondsAfterFinished']) : null;
   return {
     ...{ ref, index, when, deleteOn, replaces },
-    // `mark` decides whether a migration has already run. A Helm hook must run for each event of each upgrade, so its
-    // mark is the rollout id and the phase. Any other migration Job has the release digest, so that it is not repeated
-    // once it has completed for this release.
+    // `mark` is the value by which a migration that has already run is recognised. For a Helm hook it is the rollout id
+    // and the phase, because a hook must run for each event of each upgrade. For any other migration Job it is the
+    // release's digest, so that a completed Job is not repeated for the same release.
     mark: origin === 'hook' ? `${rolloutId}-${when}` : digest,
     ...(ttl !== null && { ttl }),
     ...(origin === 'hook' && helm?.ok && { isHook: true, timeoutMs: helm.value.command.timeoutMs }),
@@ -111,7 +112,10 @@ const planObjectDeletions = async (
   return ok(await planHelmDeletions(planning, desiredRelease, locate));
 };
 
-/** Locates and reads the release's objects, checks the RBAC permissions, and dry-runs the changes. */
+/**
+ * Resolves each object of the release to its API resource, reads the live objects, checks the RBAC permissions, and
+ * dry-runs the changes.
+ */
 export const compareWithCluster = async (
   planning: PlanningContext,
   desiredRelease: DesiredRelease,

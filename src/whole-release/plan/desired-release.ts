@@ -1,5 +1,5 @@
-// Determines the desired objects of a release, from a chart, from manifests, from `followers`, or from the previous
-// release.
+// Determines the objects that a release should leave in the cluster. They come from a Helm chart, from manifests, from
+// the workloads in the `followers` input or, for a rollback, from the previous release.
 import { createFinding } from '../../findings/finding.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import { ok, problem } from '../../util/units.ts';

@@ -1,4 +1,5 @@
-// Resolves the `followers` input to the workloads that get the new images.
+// Resolves the `followers` input, which names other workloads that get the new images after the promotion, to
+// Kubernetes objects.
 
 import { createFinding } from '../../findings/finding.ts';
 import {

@@ -40,7 +40,10 @@ const PREREQUISITE_KINDS = [
 ];
 const AUTOSCALER_KINDS = ['HorizontalPodAutoscaler', 'ScaledObject', 'VerticalPodAutoscaler'];
 
-/** Prerequisites are applied first, in their listed order. Workloads and Jobs are applied last. */
+/**
+ * Ranks an object for the apply order. Kinds that pods depend on, such as Namespaces and ConfigMaps, come first, in the
+ * order of `PREREQUISITE_KINDS`. Workloads and Jobs come last.
+ */
 const getApplyOrderRank = ({ ref }: Pick<ApplicationChange, 'ref'>): number => {
   if (PREREQUISITE_KINDS.includes(ref.kind)) return PREREQUISITE_KINDS.indexOf(ref.kind);
   return ['apps', 'batch'].includes(getApiGroup(ref)) ? 101 : 100;
@@ -55,8 +58,9 @@ const workloadRunsAppImage = ({ main }: OrderingInput, workload: KubeObject): bo
   ).length > 0;
 
 /**
- * Creates a predicate that is true for the first container of the main Deployment, which is taken to be the app. Init
- * containers and sidecars do not identify the app, because databases and other apps use the same images.
+ * Creates a predicate that matches the app's container, which is taken to be the first container of the Deployment that
+ * gets the canary. Init containers and sidecars do not identify the app, because databases and other apps use the same
+ * images.
  */
 const createAppContainerMatcher =
   (main: KubeObject | null) =>
@@ -87,7 +91,10 @@ const serializeConfigData = (config: KubeObject): string =>
 const workloadReadsConfig = (workload: KubeObject | null, { ref }: PlannedObject): boolean =>
   listConfigNames(getWorkloadPodSpec(workload)).some((config) => isSameConfigMapOrSecret(config, ref));
 
-/** Lists the changes to all objects except the main Deployment, in the order in which they are applied. */
+/**
+ * Lists a release's changes in the order in which they are applied. The Deployment that gets the canary is not
+ * included.
+ */
 export const orderApplicationChanges = (
   ordering: OrderingInput,
 ): { readonly changes: readonly ApplicationChange[]; readonly copies: readonly ConfigCopy[] } => {
@@ -122,8 +129,8 @@ export const orderApplicationChanges = (
         when: chooseApplyPhase(item),
       }),
     );
-  // A worker that reads changed config is restarted, because it would otherwise keep the old values until its next
-  // release.
+  // Another workload that runs the app's image and reads a changed ConfigMap or Secret is restarted. It would otherwise
+  // keep the old values until its next release.
   const restarts = items
     .filter(
       ({ ref, live, next }) =>

@@ -1,4 +1,5 @@
-// Computes the RBAC permissions needed to release the objects of an application.
+// Computes the RBAC permissions needed to release a Helm chart, a set of manifests, or the workloads in the `followers`
+// input.
 import {
   CONFIG_MAP,
   getApiGroup,
@@ -82,8 +83,8 @@ const listFollowerPermissions = (text: string | null): readonly Permission[] => 
 };
 
 /**
- * Lists, by kind, the RBAC permissions that any release of the application may need. Unlike `listPlanPermissions`, this
- * works without access to the cluster's objects.
+ * Lists, by kind, the RBAC permissions that any release of this chart or these manifests may need. Unlike
+ * `listPlanPermissions`, this works without access to the cluster's objects.
  */
 export const listApplicationPermissions = async (planning: PlanningContext): Promise<readonly Permission[]> => {
   const { application, namespace } = planning;
@@ -155,7 +156,8 @@ const buildPlannedObjectPermission = ({ ref, live, request }: PlannedObject): Pe
   if (request === null) return buildObjectPermission(ref, ['get']);
   // A new object also needs `patch`, to remove the action's annotation from it later.
   if (live === null) return buildObjectPermission(ref, ['get', 'create', 'patch']);
-  // ConfigMaps and Secrets also need `create` and `delete`, for the canary's copy.
+  // ConfigMaps and Secrets also need `create` and `delete`, because the canary's pods read a temporary copy with the
+  // new content.
   const isConfig = ref.plural === CONFIG_MAP.plural || ref.plural === SECRET.plural;
   return buildObjectPermission(ref, isConfig ? ['get', 'create', 'patch', 'delete'] : ['get', 'patch']);
 };

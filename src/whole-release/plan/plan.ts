@@ -1,4 +1,5 @@
-// Plans the release of a whole application, without writing anything to the cluster.
+// Plans a release of several objects, such as a Helm chart or a folder of manifests, without writing anything to the
+// cluster.
 import { createFinding, type Finding } from '../../findings/finding.ts';
 import { isSameConfigMapOrSecret, listConfigNames } from '../../kube/objects/config-names.ts';
 import { type KubeObject, type Permission, type ResourceKind, toCacheKey } from '../../kube/objects/objects.ts';
@@ -85,7 +86,7 @@ const assembleApplicationPlan = (
   const { stable, namespace, rolloutId, spec } = planning;
   const { via, digest, undoes, helm } = desiredRelease;
   const record = readReleaseRecord(stable);
-  // If the last release ended before its workloads were ready, they are awaited again, even if this release changes
+  // If the last release ended before its workloads were ready, this release waits for them again, even if it changes
   // nothing.
   const isRetry = record !== null && record.isComplete !== true && spec.command !== 'rollback';
   const ref = buildPlannedStableRef(planning);
@@ -162,7 +163,10 @@ const assembleApplicationPlan = (
   };
 };
 
-/** Plans the changes to the application's objects. Returns null for an ordinary rollback that affects only stable. */
+/**
+ * Plans the changes to all objects of a Helm chart, of the manifests, or of the `followers` input. Returns null for an
+ * ordinary rollback that affects only stable.
+ */
 export const planApplication = async (
   planning: PlanningContext,
   routeKinds: readonly ResourceKind[],
@@ -183,8 +187,8 @@ export const planApplication = async (
 };
 
 /**
- * Adapts the plan for a release with nothing for a canary to test. Helm then runs its own hooks, unless one of them may
- * hold data.
+ * Adapts the plan of a release that has nothing for a canary to test. Helm runs the chart's hooks itself in that case,
+ * unless a hook may hold data.
  */
 export const toPlanWithoutCanary = (plan: PlannedApplication, deployment: string): PlannedApplication => {
   const runsHooks = plan.helm?.guardsHooks === true;
@@ -213,8 +217,8 @@ export const toPlanWithoutCanary = (plan: PlannedApplication, deployment: string
     copies: migrations.length === 0 ? [] : plan.copies,
   };
   if (writesBeforeUpgrade || plan.helm === undefined) return directPlan;
-  // No object is written before `helm upgrade` in this case. Helm may therefore generate the chart's random values
-  // itself, instead of reusing those from planning.
+  // If the action writes no object before `helm upgrade`, Helm may generate the chart's random values itself. The
+  // values that were generated during planning need not be reused.
   const { hasGenerated: _hasGenerated, ...helm } = plan.helm;
   return { ...directPlan, helm };
 };

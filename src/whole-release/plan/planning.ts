@@ -1,4 +1,4 @@
-// Types for planning an application release: the planning context, and the desired objects.
+// Types for planning a release of several objects, such as a Helm chart or a folder of manifests.
 import type { Finding } from '../../findings/finding.ts';
 import type { KubeObject } from '../../kube/objects/objects.ts';
 import type { PlannedApplication } from '../../model/application.ts';

@@ -1,4 +1,5 @@
-// Tasks for the canary's copies of changed ConfigMaps and Secrets: create, promote, revert and delete.
+// Creates, promotes, reverts and deletes the temporary copies of changed ConfigMaps and Secrets, through which the
+// canary's pods get the new config before stable does.
 
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../kube/objects/managed.ts';
 import {

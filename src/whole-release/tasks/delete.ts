@@ -1,5 +1,5 @@
-// This is the only place where an application release deletes an object. Objects that may hold data are never deleted,
-// regardless of the caller.
+// Deletes objects for a release with the `helm`, `apply` or `migrations` input. Every such deletion by the action goes
+// through this file, which keeps any of the user's objects that may hold data.
 import { buildDeleteRequest } from '../../kube/objects/managed.ts';
 import {
   createListRef,
@@ -29,7 +29,8 @@ export const VOLUME_CLAIM: ResourceKind = {
 };
 
 /**
- * Owner references are followed this deep, because an operator's resource may own a StatefulSet that owns the claim.
+ * The most levels of owner references that are followed from a PersistentVolumeClaim. Several are needed, because an
+ * operator's resource may own a StatefulSet that owns the claim.
  */
 const MAX_OWNER_DEPTH = 4;
 
@@ -99,15 +100,15 @@ const buildJobSafeDeleteRequest = (ref: ObjectRef, live: KubeObject): WriteReque
 export interface DeleteOptions {
   readonly ref: ObjectRef;
   /**
-   * Decides from the live object whether to delete it. If the object then changes, the delete conflicts and this is
-   * called again.
+   * Decides from the live object whether to delete it. If the object changes before the deletion, the request gets a
+   * conflict and the function is called again.
    */
   readonly shouldDelete: (live: KubeObject) => boolean | Promise<boolean>;
   /** The first word of the log line, such as `Deleted` or `Pruned`. */
   readonly verb: string;
   /**
-   * True for the action's own copy of a ConfigMap or Secret. Such a copy is deleted without checking whether it may
-   * hold user data, because its content is also in the release's files.
+   * True for a temporary ConfigMap or Secret that the action created for this rollout. It is deleted without checking
+   * whether it may hold user data, because it holds only content from the release's chart or manifests.
    */
   readonly isOwnCopy?: true;
 }

@@ -38,8 +38,8 @@ import {
 
 const MAX_LISTED_NAMES = 5;
 /**
- * The written-fields annotation is skipped above this size. All annotations of an object share 256 KiB, and a CRD's
- * field names can exceed that.
+ * The size limit for the annotation that lists the fields that the action wrote. A longer list is not saved, because
+ * all annotations of an object share 256 KiB, and a CRD's field names can exceed that.
  */
 const MAX_FIELDS_LENGTH = 64 * 1024;
 /**
@@ -119,8 +119,8 @@ export const buildCreateBeforeCanaryTask = (context: TaskContext, change: Applic
 };
 
 /**
- * Removes the action's annotations once the release is promoted, which makes the object a regular part of the
- * application.
+ * Removes the action's annotations from an object that was created before the canary. This runs after the promotion,
+ * when the object becomes a regular part of the release.
  */
 export const buildMarkReleasedTask = (context: TaskContext, { ref }: ApplicationChange): Task => ({
   key: buildTaskKey('release', ref),

@@ -35,8 +35,8 @@ export const buildFieldHandOverTask = (context: TaskContext, ref: ObjectRef, ste
 });
 
 /**
- * Repeats the plan's conflict check, because an autoscaler or a user may have set a field since. On a conflict, Helm
- * would apply the other objects and then fail.
+ * Checks for server-side apply conflicts again just before `helm upgrade`, because an autoscaler or a user may have set
+ * a field since planning. On a conflict, Helm would apply the other objects and then fail.
  */
 export const resolveFieldConflicts = async (
   context: TaskContext,

@@ -1,4 +1,4 @@
-// Runs the single real `helm upgrade` or `helm rollback` of a release, and handles its result.
+// Runs the `helm upgrade` or `helm rollback` that actually deploys a release, and handles its result.
 import { withEnvValuesHashed } from '../../kube/objects/env-digests.ts';
 import { isSameImage } from '../../kube/objects/image-name.ts';
 import { type KubeObject, type ObjectRef, toCacheKey } from '../../kube/objects/objects.ts';
@@ -52,8 +52,9 @@ const isStableUpdated = (context: TaskContext, stable: KubeObject | null): boole
   stableRunsAnalysedImages(context, stable);
 
 /**
- * Reads stable after a failed Helm command, to find out which version it runs. Helm's exit code does not show that:
- * `--atomic` may have restored the old version, or `--wait` may have failed on a worker after stable was updated.
+ * Reads stable after a failed Helm command, to find out which version it runs. Helm's exit code does not show that.
+ * `--atomic` may have restored the old version, or `--wait` may have failed on another workload after stable was
+ * updated.
  */
 const classifyHelmFailure = async (context: TaskContext, text: string): Promise<TaskResult> => {
   const stable = await readLiveObject(context, context.stable);
@@ -63,13 +64,16 @@ const classifyHelmFailure = async (context: TaskContext, text: string): Promise<
   return { ...createTaskFailure('promote-failed', text), undoes: true };
 };
 
-/** True if stable's annotation shows that Helm was started for a revision after the one that the plan was made from. */
+/**
+ * True if the Helm revision in stable's annotation is newer than the revision that was current during planning. The
+ * action sets that annotation just before it starts Helm.
+ */
 const wasHelmStartedSincePlan = (stable: KubeObject | null, helmPlan: HelmPlan): boolean =>
   Number(getObjectAnnotation(stable, HELM_REVISION_ANNOTATION)) > helmPlan.revision;
 
 /**
- * Waits for a Helm process that an earlier run of this rollout started. `ownRevision` is the revision that it created,
- * or null.
+ * Waits for a Helm process that an earlier run of this rollout started. In the result, `ownRevision` is the Helm
+ * revision that this process created, or null if there is none.
  */
 const waitForEarlierHelmRun = async (
   context: TaskContext,
@@ -295,8 +299,8 @@ const promoteWithHelm = async (context: TaskContext, helmPlan: HelmPlan): Promis
 };
 
 /**
- * Random values and timestamps differ between renderings, so the rollout continues with the pod template that Helm
- * actually wrote.
+ * Reads the pod template that Helm actually wrote to stable, and continues the rollout with it. It may differ from the
+ * planned template, because random values and timestamps change between renderings.
  */
 const adoptHelmPodTemplate = async (context: TaskContext): Promise<TaskResult> => {
   const liveStable = await readLiveObject(context, context.stable);

@@ -72,8 +72,8 @@ const buildRemoveKeepPolicyRequest = (ref: ObjectRef, live: KubeObject | null): 
 };
 
 /**
- * Helm is run only if every object got the `keep` policy. If removing the policy fails afterwards, the clean-up step
- * tries again.
+ * Runs a Helm command while these objects have `helm.sh/resource-policy: keep`. Helm runs only if every object got the
+ * annotation. If removing the annotation fails afterwards, the final clean-up tries again.
  */
 export const runWithTemporaryKeepPolicy = async (
   context: TaskContext,

@@ -36,20 +36,23 @@ import {
 
 const MIGRATION_ANNOTATION = `${ANNOTATION_PREFIX}migration`;
 /**
- * This annotation marks a Job that reads the canary's config copies. Such a Job differs from its manifest, so `kubectl
- * apply` could not update it.
+ * This annotation marks a migration Job that was changed to read the canary's temporary copies of ConfigMaps or
+ * Secrets. The Job then differs from its manifest, so `kubectl apply` could not update it.
  */
 const READS_COPIES_ANNOTATION = `${ANNOTATION_PREFIX}reads-copies`;
 /**
- * A migration Job that has just ended is not replaced for this long. Another service's release may have started a Job
- * with the same name, and that release polls only once a second for the result.
+ * The time for which a migration Job is not replaced after it has ended. Another service's release may have started a
+ * Job with the same name, and that release polls only once a second for the result.
  */
 const RESULT_READ_GRACE_MS: Ms = 5_000;
 
 const belongsToMigration = (live: KubeObject, { mark }: PlannedMigration): boolean =>
   getObjectAnnotation(live, MIGRATION_ANNOTATION) === mark;
 
-/** Removes the Job's `ttlSecondsAfterFinished`, so that Kubernetes cannot delete the Job before its result is saved. */
+/**
+ * Builds the manifest with which a migration is created. A Job's `ttlSecondsAfterFinished` is removed, so that
+ * Kubernetes cannot delete the Job before its result is saved.
+ */
 const buildMigrationManifest = (
   context: TaskContext,
   { ref, mark }: PlannedMigration,
@@ -273,8 +276,8 @@ export const listMigrationTasks = (context: TaskContext, migration: PlannedMigra
 };
 
 /**
- * Applies a migration's delete policy and restores its `ttlSecondsAfterFinished`. The rollout's state is saved first,
- * so that a later run knows the Job's result and does not report the deleted Job as lost.
+ * Applies a migration's delete policy and restores its `ttlSecondsAfterFinished`. Except in the final clean-up, the
+ * rollout's state is saved first. A later run then knows the Job's result, and does not report the deleted Job as lost.
  */
 export const buildMigrationCleanupTask = (
   context: TaskContext,
@@ -308,8 +311,8 @@ export const buildMigrationCleanupTask = (
         shouldDelete: shouldDeleteMigration,
         verb: 'Deleted',
       });
-      // A note that the migration could not be deleted is dropped here, because the clean-up step repeats this task and
-      // reports it then.
+      // A warning that the migration could not be deleted is dropped here, because the final clean-up repeats this task
+      // and reports it then.
       if (deleteResult.kind === 'done' && step !== 'clean-up' && ttl === undefined) return TASK_DONE;
       if (deleteResult !== TASK_DONE || ttl === undefined) return deleteResult;
       return writeWithConflictRetry(context, ref, buildRestoreTtlRequest);

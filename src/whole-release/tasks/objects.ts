@@ -87,8 +87,8 @@ const buildImagesOnlySpec = (live: KubeObject): UnknownRecord => {
 };
 
 /**
- * Only a job that has the manifests and the `prune` input may prune, because the saved state alone is not trusted to
- * delete objects.
+ * Deletes an object that is no longer in the manifests. Only a workflow job that has the manifests and the `prune`
+ * input may do so, because the saved state alone is not trusted to choose objects for deletion.
  */
 const pruneObject = async (context: TaskContext, ref: ObjectRef): Promise<TaskResult> => {
   const { cluster, spec } = context.application;

@@ -1,5 +1,5 @@
-// Provides tasks with the content of their release. The saved state has only object names, so the content comes from
-// this job's own inputs, which must match those that the rollout was planned with.
+// Loads the chart or manifests for the tasks of a release. The saved state has only object names, so the content comes
+// from this workflow job's own inputs. Those must match the inputs that the rollout was planned with.
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { truncateNameWithHash } from '../../kube/objects/fencing-tokens.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../kube/objects/managed.ts';
@@ -28,7 +28,10 @@ const MAX_GENERATED_BYTES = 64 * 1024 * 1024;
 export const describeMissingFiles = ({ plan }: Pick<TaskContext, 'plan'>): string =>
   `This job does not have the same \`${plan.via === 'followers' ? 'migrations' : plan.via}\` input and files as the job that started the rollout`;
 
-/** Helm is run only by a job whose own `helm` input names this release. Returns null for any other job. */
+/**
+ * Returns the Helm client if this workflow job's `helm` input names the planned Helm release. Returns null otherwise,
+ * so that no other job runs Helm for it.
+ */
 export const findMatchingHelmClient = ({ application, stable, plan }: ReleaseContext): HelmClient | null => {
   const helm = application.getHelmClient(stable.namespace);
   return helm?.ok && helm.value.command.release === plan.helm?.release ? helm.value : null;
@@ -48,8 +51,8 @@ export const findMatchingReleaseSource = async ({
 };
 
 /**
- * Refers to the Secret in which a rollout stores the values that its chart generated, for a job that continues the
- * rollout.
+ * Builds the reference to the Secret in which a rollout stores its chart's generated values, such as random passwords.
+ * A later workflow job reads them when it continues the rollout.
  */
 export const buildGeneratedValuesSecretRef = ({ stable, rolloutId }: TaskContext): ObjectRef =>
   createObjectRef(

@@ -7,8 +7,8 @@ import { computePodTemplateDigest, RELEASE_RECORD_ANNOTATION, readReleaseRecord 
 import { buildTaskKey, type Task, type TaskContext, writeWithConflictRetry } from './task.ts';
 
 /**
- * Converts a change to its entry in stable's release record annotation. An object that a rolled-back release left
- * behind is recorded as created, not as updated, because stable's version never had it.
+ * Converts a change to its entry in the annotation on stable that lists the release's changes. An object that a
+ * rolled-back release left behind is recorded as created, not as updated, because the previous version never had it.
  */
 const toRecordedChange = ({ ref, action, when }: ApplicationChange): ReleaseRecord['changes'][number] => ({
   ref,

@@ -1,4 +1,5 @@
-// Lists the tasks of each step of an application release, in order.
+// Lists, in order, the tasks for each phase (prepare, promote, revert, finish and clean-up) of a release with the
+// `helm`, `apply`, `followers` or `migrations` input.
 import { isSameConfigMapOrSecret } from '../../kube/objects/config-names.ts';
 import type { ObjectRef } from '../../kube/objects/objects.ts';
 import type {
@@ -73,8 +74,8 @@ const listFieldHandOverTasks = (context: TaskContext, step: string): readonly Ta
   const target = context.rollout?.target;
   const refs = [context.stable];
   if (step === 'promote') refs.push(...listChangesInPhases(context, 'before').map(({ ref }) => ref));
-  // The action's field manager is removed from a route only if the route is part of the chart. On any other route, this
-  // rollout still manages the weights.
+  // The action's field manager is removed from the routes and autoscalers only if the Helm chart contains the route or
+  // the autoscaler. Otherwise this rollout still manages the route's weights.
   if (context.plan.helm.ownsRoute) {
     const scalers = [target?.autoscaler, target?.hpa].flatMap((scaler) => scaler?.ref ?? []);
     refs.push(...(target?.routes ?? []), ...scalers);
@@ -116,7 +117,10 @@ const listRevertTasks = (context: TaskContext, { done }: ApplicationProgress): r
   });
 };
 
-/** All workloads are updated before any is awaited, because one may need another to become ready. */
+/**
+ * Lists the tasks that run after the promotion. All workloads are updated before the action waits for any of them,
+ * because one may need another to become ready.
+ */
 const listFinishTasks = (context: TaskContext, { failure }: ApplicationProgress): readonly Task[] => {
   const recordTask = buildWriteReleaseRecordTask(context, false);
   if (failure !== undefined) return [recordTask];

@@ -1,5 +1,5 @@
-// Each step of an application release is a list of tasks. A task reads before it writes, so any run can safely repeat
-// it.
+// Defines the tasks, such as running a migration or `helm upgrade`, that make up a release of a chart or manifests. A
+// task reads before it writes, so any run can safely repeat it.
 import type { KubeObject, ObjectRef, WriteRequest } from '../../kube/objects/objects.ts';
 import type { ApplicationProgress, PlannedApplication } from '../../model/application.ts';
 import type { Plan } from '../../model/plan.ts';
@@ -22,8 +22,8 @@ export interface TaskContext {
 
 export type TaskResult =
   /**
-   * The task finished. If `failure` is set, the release continues but will end as failed. `template` is stable's pod
-   * template as Helm wrote it.
+   * The task finished. If `failure` is set, the release continues but will end as failed. If `template` is set, it is
+   * stable's pod template as Helm wrote it.
    */
   | { readonly kind: 'done'; readonly note?: string; readonly failure?: Reason; readonly template?: Json }
   | { readonly kind: 'waiting'; readonly why: string }
@@ -37,7 +37,7 @@ export interface Task {
    * Describes the task in the list of remaining work that is shown after a failure. Unset if it is not worth listing.
    */
   readonly title?: string;
-  /** True if the task may run only after the saved state records that it has started. */
+  /** True if the rollout's state must record the start of this task, and be saved, before the task may run. */
   readonly isSavedFirst?: true;
   /** Runs the task. `elapsedMs` is the time since it was first recorded as started or waiting. */
   readonly run: (elapsedMs: Ms) => Promise<TaskResult>;
@@ -79,8 +79,8 @@ type WriteDecision = WriteRequest | TaskResult | null;
 const isTaskResult = (decision: WriteRequest | TaskResult): decision is TaskResult => 'kind' in decision;
 
 /**
- * Reads the object, sends the request that `buildRequest` derives from it, and logs `logLine`. A conflict is retried
- * with a fresh read. `buildRequest` returns null if no write is needed, or a result to end the task without one.
+ * Reads an object, sends the request that `buildRequest` derives from it, and logs `logLine`. A conflict is retried
+ * with a fresh read. If no write is needed, `buildRequest` returns null, or a task result with which the task ends.
  */
 export const writeWithConflictRetry = async (
   context: TaskContext,

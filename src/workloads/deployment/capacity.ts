@@ -48,8 +48,8 @@ const clampAmountsToZero = (amounts: ResourceAmounts): ResourceAmounts =>
   new Map([...amounts].map(([name, amount]) => [name, Math.max(0, amount)]));
 
 /**
- * Adds up stable at its initial size, the largest canary, any preview pod and stable's `maxSurge`. Returns null if
- * stable does not exist.
+ * Computes the rollout's peak pod count and resource requests. Adds up stable at its initial size, the largest canary,
+ * any preview pod and stable's `maxSurge`. Returns null if stable does not exist.
  */
 export const computePeakDemand = (cache: ObjectCache, plan: Plan): PeakDemand | null => {
   const stable = findVersionDeployment(cache, plan.target, 'stable');

@@ -41,8 +41,8 @@ const listNonCanaryObjects = (discovery: Discovery, service: KubeObject | null):
 const hasNoLabels = (labels: Labels): boolean => Object.keys(labels).length === 0;
 
 /**
- * Finds the tracking labels of tools such as Argo CD or kapp that the Service shared by both versions selects on. The
- * canary's pods normally omit such labels, but must keep these, or the Service would not select them.
+ * Finds the tracking labels, of tools such as Argo CD or kapp, that are in the selector of a Service that both versions
+ * share. The canary's pods normally omit tracking labels, but must keep these, or the Service would not select them.
  */
 const findRequiredTrackingLabels = (stable: Deployment, sharedService: KubeObject | null): Labels => {
   const selector = sharedService === null ? null : getServiceSelector(sharedService);
@@ -57,13 +57,11 @@ const NO_LABEL_CHANGES: RelabelResult = { kind: 'found', relabel: {} };
 
 /**
  * Chooses label changes that keep the canary's pods out of every Service that should not select them and, if possible,
- * out of every Deployment's selector.
+ * out of every Deployment's selector. `stable` must already have the new pod template, as for
+ * `checkCanarySelectorOverlap`.
  *
- * If a Deployment's selector cannot be avoided, the canary's pods only get an extra label. That overlap is harmless,
- * because a Deployment adopts only ReplicaSets without a controller, and a ReplicaSet only pods without one
- * (kubernetes, pkg/controller/controller_ref_manager.go).
- *
- * Here and in `checkCanarySelectorOverlap`, the `stable` argument already has the new pod template.
+ * If a Deployment's selector cannot be avoided, the overlap is accepted. It is harmless, because Deployments and
+ * ReplicaSets adopt only objects that have no controller (kubernetes, pkg/controller/controller_ref_manager.go).
  */
 export const chooseCanaryLabelChanges = (
   discovery: Discovery,
@@ -100,9 +98,8 @@ export const chooseCanaryLabelChanges = (
 };
 
 /**
- * Builds the `arms` field of the rollout's target, a label selector for the pods of both versions. The field is set
- * only if the canary is distinguished by an extra label that stable's pods lack, because a selector on that label would
- * miss them.
+ * Builds a label selector for the pods of both versions, which is saved with the rollout as `arms`. It is needed only
+ * if the canary's pods are distinguished by an extra label, because a selector on that label would miss stable's pods.
  */
 export const buildSelectorFieldForBothVersions = (
   releasedStable: Deployment,

@@ -1,4 +1,5 @@
-// Finds stable's autoscaler in pre-flight, and decides which of its fields the rollout pins.
+// Finds stable's autoscaler in pre-flight, and decides which of its fields, such as `minReplicas`, the rollout
+// temporarily overrides to keep stable's size.
 
 import type { Finding } from '../../findings/finding.ts';
 import { createFinding } from '../../findings/finding.ts';
@@ -91,16 +92,16 @@ const listHpaBoundsToPin = (
   const fields: PinnedAutoscaler['fields'][number][] = [];
   if ((bounds.minimum ?? 1) < initialReplicas)
     fields.push({ path: MIN_REPLICAS_PATH, was: bounds.minimum, held: initialReplicas });
-  // With `route: replicas`, `maxReplicas` is pinned too, because an extra stable pod would change the canary's share of
-  // the traffic.
+  // With `route: replicas`, `maxReplicas` is also set to stable's current size, because an extra stable pod would
+  // change the canary's share of the traffic.
   if (unit === 'pods' && bounds.maximum !== initialReplicas)
     fields.push({ path: MAX_REPLICAS_PATH, was: bounds.maximum, held: initialReplicas });
   return fields;
 };
 
 /**
- * Reports an HPA that the rollout cannot pin, because its bounds are about to resize stable or because its owner would
- * revert the change.
+ * Reports an HPA with which the rollout cannot keep stable at its current size. Either the HPA's bounds are about to
+ * resize stable, or its owner would revert a change to `minReplicas`.
  */
 const checkHpaCanBePinned = (
   discovery: Discovery,
@@ -248,7 +249,10 @@ const checkCanaryAutoscalerConflicts = (
   ];
 };
 
-/** Finds stable's autoscaler, decides which fields to pin, and reports every reason why it cannot be pinned. */
+/**
+ * Finds stable's autoscaler, and decides which of its fields to override so that stable does not shrink during the
+ * rollout. Reports every reason why that is not possible.
+ */
 export const planStableAutoscaling = (discovery: Discovery, stable: Deployment): AutoscalingPlan => {
   const scalers = listDeploymentAutoscalers(discovery, stable.name);
   const [firstScaler] = scalers;

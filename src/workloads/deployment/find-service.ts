@@ -39,8 +39,8 @@ export const formatLabelPairs = (labels: ReturnType<typeof listMissingSelectorLa
 
 /**
  * Describes a Service that would select stable's pods, except that it also requires label keys that the pods lack.
- * Other tools leave such labels in a selector, such as Argo Rollouts' `rollouts-pod-template-hash`. If only the values
- * differ, the Service belongs to another app.
+ * Other tools leave extra labels in a selector, such as Argo Rollouts' `rollouts-pod-template-hash`. A Service whose
+ * selector differs in a value is taken to belong to another app, unless it has stable's name.
  */
 const describeNearlyMatchingService = (discovery: Discovery, stable: Deployment): string | null => {
   const nearMatch = discovery.services.find((service) => {

@@ -77,15 +77,15 @@ const DEPLOYMENT_PERMISSIONS: readonly Permission[] = [
 ];
 
 /**
- * A placeholder for a Deployment that was not read. The sample pod built from its empty template fails the dry run, as
- * intended, so a missing Deployment cannot pass that check.
+ * Builds an empty placeholder for a Deployment that was not read. A pod built from its empty template fails the dry
+ * run, so a missing Deployment cannot pass that check.
  */
 const createEmptyDeployment = (namespace: string, name: string) =>
   parseDeployment({ ...createObjectRef(DEPLOYMENT, namespace, name), metadata: { name, namespace } });
 
 /**
- * The workload adapter for Deployments, whose canary is a copy with different labels and images. All its methods are
- * pure.
+ * Implements the `Workload` interface for Deployments, whose canary is a copy with different labels and images. All its
+ * methods are pure.
  */
 export const deploymentWorkload: Workload = {
   name: 'deployment',

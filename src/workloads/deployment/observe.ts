@@ -105,7 +105,7 @@ const listRunningImages = (cache: ObjectCache, target: Target, role: VersionRole
 
 /**
  * Collects the image IDs that a version's pods run, and their CPU architectures. The canary's list also has every other
- * digest under which a node knows the same image, so that stable's IDs match when the two lists are later compared.
+ * digest under which a node knows the same image. Stable's IDs then match it even if their node reports another digest.
  */
 const summarizeRunningImages = (
   cache: ObjectCache,
@@ -235,8 +235,8 @@ const isCanaryOnOtherVersion = (deployment: Deployment, target: Target, role: Ve
   role === 'canary' && target.pair !== null && !hasReleasedVersion(deployment, target);
 
 /**
- * Returns the current status of stable or the canary, or null if its Deployment does not exist. `imageIds`, `lives` and
- * pod problems are available only if pods were read.
+ * Returns the current status of stable or the canary, or null if its Deployment does not exist. Image IDs, container
+ * restarts (`lives`) and pod problems are available only if pods were read.
  */
 export const readVersionStatus = (cache: ObjectCache, target: Target, role: VersionRole): VersionStatus | null => {
   const deployment = findVersionDeployment(cache, target, role);

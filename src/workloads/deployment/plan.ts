@@ -64,8 +64,8 @@ const findCanaryServiceSelector = (
 };
 
 /**
- * Points the canary Service back at the canary's pods if the watchdog switched it to stable's. Otherwise stable would
- * be analysed as the canary.
+ * Points the canary Service back at the canary's pods if it selects stable's, as it does after the in-cluster watchdog
+ * has intervened. Otherwise stable would be analysed as the canary.
  */
 const planCanarySelectorRestore = (cache: ObjectCache, target: Target, guard: FencingGuard): PlannedRequests => {
   if (target.service === null || target.canaryService === null) return ok([]);
@@ -209,8 +209,8 @@ const planStableRevert = (
 };
 
 /**
- * Returns the reason why stable cannot be updated: it was deleted or paused, or it lost its fencing token. Returns null
- * if it can be updated.
+ * Returns the reason why stable cannot be updated: it was deleted or paused, or the rollout's lock label was removed
+ * from it. Returns null if it can be updated.
  */
 export const findStableUpdateBlocker = (
   cache: ObjectCache,
@@ -259,8 +259,8 @@ const planRequestsForStage = (
       return planStableRevert(cache, target, stage, guard);
     case 'remove-canary':
       // The canary Deployment is normally deleted in the background, because its pods get no more traffic. Foreground
-      // deletion, which waits for the pods, is used only if the canary has copied objects that must outlive them, such
-      // as a NetworkPolicy. A copied Service does not have to.
+      // deletion, which waits for the pods, is used if the canary has a copy of an object other than a Service. A copy
+      // such as a NetworkPolicy must outlive the pods.
       return planObjectDeletion(
         cache,
         getDeploymentRef(target, 'canary'),
@@ -300,8 +300,9 @@ const planRequestsForStage = (
 };
 
 /**
- * Plans the requests that complete a stage, based on the cached objects. Returns an empty list if the stage is done or
- * in progress. Only objects that carry this run's fencing token are changed or removed.
+ * Plans the API requests that complete one stage of the rollout, such as scaling the canary, from the cached objects.
+ * Returns an empty list if the stage is done or in progress. An object is changed or removed only if its metadata shows
+ * that this run has locked it.
  */
 export const planDeploymentStage = (
   cache: ObjectCache,

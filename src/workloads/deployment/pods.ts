@@ -82,9 +82,8 @@ export const buildRegexFromPodNames = (pods: readonly KubeObject[]): string | nu
 };
 
 /**
- * Lists stable's old ReplicaSets once stable has been updated. Their pods are excluded from metric queries, because
- * they take a while to terminate, and the old version's failures would otherwise count for the whole range of the
- * query.
+ * Lists stable's old ReplicaSets once stable has been updated. Their pods, which take a while to terminate, are
+ * excluded from metric queries. The old version's failures would otherwise count for the query's whole time range.
  */
 const listReplacedReplicaSets = (cache: ObjectCache, target: Target, version: VersionRole): readonly KubeObject[] => {
   const deployment = version === 'stable' ? findVersionDeployment(cache, target, version) : null;
@@ -112,9 +111,9 @@ const buildVersionPodsRegex = (cache: ObjectCache, target: Target, version: Vers
 };
 
 /**
- * Builds an RE2 pattern for each version's pod names, to be fully anchored as `=~` does. It is safe inside a
- * double-quoted PromQL string. Exact names are listed if a prefix could match the other version or another workload.
- * The pattern is null if the version has no identifiable pods.
+ * Builds an RE2 pattern for each version's pod names, for use with PromQL's fully anchored `=~` inside a double-quoted
+ * string. Exact names are listed if a prefix could match the other version or another workload. The pattern is null if
+ * the version has no identifiable pods.
  */
 export const buildPodsRegexByVersion = (
   cache: ObjectCache,

@@ -141,8 +141,8 @@ const getStableUpdateProgress = (
 };
 
 /**
- * Returns the progress of a stage, based on the cached objects. A pending result names the unmet condition, with pod
- * counts and the worst pod's problem.
+ * Returns the progress of one stage of the rollout, such as scaling the canary, from the cached objects. A pending
+ * result names the unmet condition, with pod counts and the most serious pod problem.
  */
 export const getDeploymentStageProgress = (cache: ObjectCache, target: Target, stage: WorkloadStage): StageProgress => {
   switch (stage.kind) {

@@ -1,4 +1,5 @@
-// Resolves the rollout's target from the request and the objects in the namespace.
+// Determines the Deployment, Services, labels and autoscaler that a rollout acts on, from its inputs and the objects in
+// the namespace.
 import { createFinding, type Finding } from '../../findings/finding.ts';
 import { COPIED_RESOURCE_KINDS } from '../../kube/objects/copied-kinds.ts';
 import { MANAGED_BY_LABEL, MANAGED_BY_VALUE } from '../../kube/objects/managed.ts';
@@ -35,8 +36,8 @@ import { checkDistinguishingLabelsUnchanged, resolveReleasedVersion } from './ve
  *
  * The HPA controller counts every ready pod that stable's selector matches (kubernetes,
  * pkg/controller/podautoscaler/replica_calculator.go). If that includes the canary's pods, the HPA scales stable up.
- * The canary then grows too, to keep its weight, and a metric such as memory drives both to the maximum. Only pinning
- * the HPA's bounds prevents that.
+ * The canary then grows too, to keep its weight, and a metric such as memory drives both to the maximum. Only holding
+ * the HPA's `minReplicas` and `maxReplicas` at stable's size prevents that.
  */
 const makeHpaFindingsUnwaivable = (
   discovery: Discovery,
@@ -95,8 +96,8 @@ const checkCanaryNamesAvailable = (discovery: Discovery, canaryService: string |
 };
 
 /**
- * Resolves the target and reports every reason not to start. A target is returned whenever possible, even with errors,
- * because later pre-flight checks need it.
+ * Determines the objects that the rollout acts on, and reports every reason not to start. The result has a `target`
+ * whenever possible, even with errors, because later pre-flight checks need it.
  */
 export const resolveDeploymentTarget = (cache: ObjectCache, request: WorkloadRequest): ResolveResult => {
   const discovery = readDiscoveryFromCache(cache, request);

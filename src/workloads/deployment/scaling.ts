@@ -1,4 +1,5 @@
-// Plans the patches that pin, raise and restore stable's autoscaler, and that raise the minimum of the canary's.
+// Plans the patches that keep stable's autoscaler from shrinking stable during a rollout, and that restore the
+// autoscaler afterwards. Also raises the minimum of the canary's autoscaler.
 
 import { asBuiltInKind } from '../../kube/objects/built-in.ts';
 import { type FencingGuard, readFencingToken } from '../../kube/objects/fencing-tokens.ts';
@@ -38,14 +39,17 @@ export const listAutoscalerReads = ({ autoscaler }: Target): readonly ReadRef[] 
 
 const areJsonValuesEqual = (a: Json, b: Json): boolean => toCanonicalJson(a) === toCanonicalJson(b);
 
-/** A `minReplicas` above the pinned value also counts as pinned, because it still keeps stable at its initial size. */
+/**
+ * True if an autoscaler field has the value at which the rollout holds it. A higher `minReplicas` also counts, because
+ * it still keeps stable at its initial size or above.
+ */
 const isFieldPinned = ({ path, current, held }: PinnedFieldState): boolean =>
   areJsonValuesEqual(current, held) ||
   (path === MIN_REPLICAS_PATH && typeof current === 'number' && typeof held === 'number' && current >= held);
 
 /**
- * True if the autoscaler field has a value that this rollout set: the current pinned value, or a lower one from before
- * the rollout raised it for more load.
+ * True if the autoscaler field has a value that this rollout set: either its current override, or a lower one that it
+ * has since raised for more load.
  */
 const isValueSetByRollout = ({ current, held, earlier = [] }: PinnedFieldState): boolean =>
   [held, ...earlier].some((value) => areJsonValuesEqual(current, value));
@@ -64,8 +68,8 @@ const buildFieldUnchangedTest = (object: KubeObject, { path, current }: PinnedFi
     : buildTestOperation(path, current);
 
 /**
- * An annotation can be added only if the `annotations` map exists. The map may be missing before the fencing tokens are
- * written, as in a dry run.
+ * A JSON Patch can add an annotation only if the `annotations` map exists. The map may be missing until the rollout has
+ * written its lock annotations, for example in a dry run.
  */
 const addAnnotationsMapIfMissing = (
   object: KubeObject,
@@ -76,8 +80,8 @@ const addAnnotationsMapIfMissing = (
     : [];
 
 /**
- * Pins the autoscaler's fields with a patch that first tests their original values. A deleted autoscaler is skipped,
- * because it scales nothing.
+ * Plans the patch that overrides the autoscaler's fields, such as `minReplicas`, for the duration of the rollout. The
+ * patch first tests their original values. A deleted autoscaler is skipped, because it scales nothing.
  */
 export const planAutoscalerPin = (cache: ObjectCache, { autoscaler }: Target, guard: FencingGuard): PlannedRequests => {
   if (autoscaler === null) return ok([]);
@@ -105,8 +109,8 @@ export const planAutoscalerPin = (cache: ObjectCache, { autoscaler }: Target, gu
 };
 
 /**
- * Raises the autoscaler's pinned minimum. If the autoscaler was not pinned at the start, the same patch adds the
- * fencing token.
+ * Plans the patch that raises `minReplicas` of stable's autoscaler. If the rollout has not changed that autoscaler
+ * before, the same patch adds the annotation that marks it as locked by this run.
  */
 export const planAutoscalerMinimumRaise = (
   cache: ObjectCache,
@@ -133,7 +137,10 @@ export const planAutoscalerMinimumRaise = (
   ]);
 };
 
-/** Restores the autoscaler fields that still have their pinned values. Fields that someone else changed are kept. */
+/**
+ * Restores the autoscaler fields that still have the values that this rollout set. Fields that someone else changed are
+ * kept.
+ */
 export const planAutoscalerRestore = (
   cache: ObjectCache,
   { autoscaler }: Target,

@@ -48,8 +48,8 @@ const JOB_PODS_ADVICE =
   "They belong to a Job, and receive some requests because the Service has a numeric targetPort. Change the labels in the Job's pod template, or use a named port: `targetPort: http`.";
 
 /**
- * Finds the other recipients of the Service's traffic: Deployments that have replicas, and stray pods that belong to
- * none of them.
+ * Finds the other recipients of the Service's traffic: other Deployments that have replicas, and pods that belong
+ * neither to those nor to stable or the canary.
  */
 const findOtherWorkloadsBehindService = (
   discovery: Discovery,
@@ -117,8 +117,9 @@ const METRICS_BY_PODS_ADVICE =
   'Select metrics by `{{pods}}` or `{{deployment}}`. With `{{service}}`, the other pods would count as stable.';
 
 /**
- * Changes the advice about a Service that also selects other workloads' pods, if Istio subsets already separate them
- * from stable's. The default advice assumes that those pods are workers or idle. The new advice is to route by subset.
+ * Replaces the advice in the finding about a Service that also selects other workloads' pods, if Istio subsets already
+ * separate those pods from stable's. The new advice is to route by subset. The default advice assumes that those pods
+ * are workers or idle.
  */
 const withSubsetRoutingAdvice = (refusal: Finding, { request }: Discovery, { own }: ServiceSubsets): Finding => {
   if (request.unit === 'pods') return refusal;

@@ -23,8 +23,8 @@ import { assignImagesToContainers } from './version/images.ts';
 type HealthProblem = readonly [rule: RuleId, message: string, advice: string];
 
 /**
- * Builds a `kubectl set image` command that deploys without a canary, for a stable that serves no traffic. Returns null
- * unless only images are released and each fits a container.
+ * Builds a `kubectl set image` command that deploys without a canary, to suggest when stable is unhealthy or has no
+ * replicas. Returns null unless only images are released and each can be assigned to a container.
  */
 const buildKubectlSetImageCommand = ({ request }: Discovery, stable: Deployment): string | null => {
   if (request.version.kind !== 'images') return null;

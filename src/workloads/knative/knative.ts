@@ -71,8 +71,8 @@ const buildSamplePodRequest = ({ namespace, canaryDeployment, succeeds }: Target
 };
 
 /**
- * The workload adapter for Knative Services. A new template creates the canary revision, `spec.traffic` splits requests
- * between revisions, and the canary becomes the next stable. All its methods are pure.
+ * Implements the `Workload` interface for Knative Services. A new template creates the canary revision, `spec.traffic`
+ * splits requests between revisions, and the canary becomes the next stable. All its methods are pure.
  */
 export const knativeWorkload: Workload = {
   name: 'knative',

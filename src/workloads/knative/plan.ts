@@ -72,8 +72,8 @@ const planCanaryRevision = (service: KubeObject, target: Target, guard: FencingG
   const where = formatObjectRef(buildKnativeServiceRef(target));
   const currentTemplate = getKnativeTemplate(service);
   if (isSameKnativeTemplate(currentTemplate, target.succeeds?.released)) return ok([]);
-  // Outside changes are checked for only once this run's fencing token is on the Knative Service. Before that, the
-  // write is only a dry run, and an unexpected template is the new one as a webhook rewrote it.
+  // Changes by others are looked for only after this run has locked the Knative Service. Before that, the write is only
+  // a dry run, and an unexpected template is the new one as a webhook rewrote it.
   if (readFencingToken(service, guard.holder) === guard.holder.value) {
     if (!isSameKnativeTemplate(currentTemplate, target.succeeds?.before))
       return problem(`the template of ${where} was changed outside this rollout`);
@@ -95,8 +95,8 @@ const planOldTemplateRestore = (service: KubeObject, target: Target, guard: Fenc
     : ok([]);
 
 /**
- * Plans the requests for a stage. Only the Knative Service is written, because Knative creates, scales and removes
- * everything else.
+ * Plans the API requests for one stage of a Knative rollout, such as creating the canary revision. Only the Knative
+ * Service is written, because Knative creates, scales and removes everything else.
  */
 export const planKnativeStage = (
   cache: ObjectCache,

@@ -31,9 +31,9 @@ import {
 } from './read.ts';
 
 /**
- * Hashes the Knative Service's template in order to detect changes made outside the rollout. If the Service has the
- * template that this rollout deployed, the original template's hash is returned, so that this does not count as a
- * change. The same hash is returned if the Service was not read.
+ * Hashes the Knative Service's template in order to detect changes made outside the rollout. The template that this
+ * rollout deployed must not count as a change, so it gets the original template's hash. That hash is also returned if
+ * the Service was not read.
  */
 const hashStableTemplate = (cache: ObjectCache, target: Target): string => {
   const service = getCachedObject(cache, buildKnativeServiceRef(target));

@@ -1,4 +1,5 @@
-// Resolves the target of a Knative Service's rollout, and reports why the Service cannot be released.
+// Determines the revisions and templates for a Knative Service's rollout, and reports why the Service cannot be
+// released.
 
 import type { RuleId } from '../../findings/catalog/index.ts';
 import type { Finding } from '../../findings/finding.ts';
@@ -54,7 +55,10 @@ export const predictNextRevisionName = (service: KubeObject): string | null => {
   return /^\d{5,10}$/.test(sequenceNumber) ? `${name}-${String(Number(sequenceNumber) + 1).padStart(5, '0')}` : null;
 };
 
-/** Keeps `NAME-00001-deployment` within 63 characters. Knative truncates a longer name and adds a hash. */
+/**
+ * The longest Knative Service name for which `NAME-00001-deployment` fits in 63 characters. Knative truncates a longer
+ * name and adds a hash.
+ */
 const MAX_SERVICE_NAME_LENGTH = 46;
 
 const checkKnativeServiceReleasable = (service: KubeObject, request: WorkloadRequest): readonly Finding[] => {

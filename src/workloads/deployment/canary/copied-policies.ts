@@ -216,9 +216,9 @@ const listSingleVersionPolicies = (
 /**
  * Lists the policies or monitors of one kind that cover only stable and need a copy for the canary.
  *
- * Additive policies, such as NetworkPolicies, are each copied unless the canary already has an equivalent. Other kinds
- * are not copied at all if any object of the kind covers the canary, because a pod with two PodDisruptionBudgets cannot
- * be evicted, and a pod with two monitors is counted twice.
+ * Additive policies, such as NetworkPolicies, are each copied unless the canary already has an equivalent. For other
+ * kinds, nothing is copied if any object of that kind covers the canary. A pod with two PodDisruptionBudgets cannot be
+ * evicted, and a pod with two monitors is counted twice.
  */
 export const listPoliciesToCopy = (
   kind: CopiedKind,

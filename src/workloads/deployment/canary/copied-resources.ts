@@ -30,9 +30,9 @@ import { buildClusterIpServiceSpec } from './copy.ts';
 export const MAX_COPIED_BYTES = 128 * 1024;
 
 /**
- * Lists the canary's copy of the HorizontalPodAutoscaler, the only copied object that affects the rollout's progress
- * and is read at every poll. Copied policies and monitors are read only when they are written, so a failure to read one
- * blocks nothing else.
+ * Lists the reads for the canary's copy of the HorizontalPodAutoscaler. No other copied object affects the rollout's
+ * progress, so only this one is read at every poll. Copied policies and monitors are read only when they are written,
+ * so a failure to read one blocks nothing else.
  */
 export const listCopiedAutoscalerReads = (target: Target): readonly ReadRef[] =>
   target.companions.map(({ ref }) => ref).filter(({ kind }) => kind === HORIZONTAL_POD_AUTOSCALER.kind);
@@ -77,15 +77,16 @@ const planCopyCreation = (
 };
 
 /**
- * Plans the creation of the canary's copies of policies, monitors and other objects that do not exist yet. Each copy is
- * tagged with the fencing tokens of this run and of this rollout.
+ * Plans the creation of the canary's copies of policies, monitors and other objects that do not exist yet. Each copy
+ * gets labels or annotations that identify the workflow run and the rollout that own it.
  */
 export const planCreationOfCopies = (cache: ObjectCache, target: Target, guard: FencingGuard): PlannedRequests =>
   combinePlannedRequests(target.companions.map((resource) => planCopyCreation(resource, cache, target, guard)));
 
 /**
- * Plans the deletion of the canary's copies of policies, monitors and other objects, if they carry this run's fencing
- * token. A copy without the token causes an error, but only after all the others have been deleted.
+ * Plans the deletion of the canary's copies of policies, monitors and other objects. A copy is deleted only if its
+ * metadata names this run as its owner. Any other copy causes an error, but only after the owned ones have been
+ * deleted.
  */
 export const planRemovalOfCopies = (cache: ObjectCache, target: Target, guard: FencingGuard): PlannedRequests => {
   const removals = target.companions.map(({ ref }) => planObjectDeletion(cache, ref, guard, 'Background'));

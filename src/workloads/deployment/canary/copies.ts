@@ -95,8 +95,8 @@ const buildCanaryPodSelector = ({ target, stable, canary }: CopySources): Unknow
   );
 
 /**
- * Builds the pod selector for the canary's copies of NetworkPolicies. The selector also matches the preview pod, which
- * needs the same traffic allowed as the canary's pods.
+ * Builds the pod selector for the canary's copies of NetworkPolicies. If the rollout runs a separate preview pod of the
+ * new version, the selector matches that pod too, because it needs the same traffic allowed.
  */
 const buildNetworkPolicyPodSelector = (sources: CopySources): UnknownRecord => {
   const previewPod = sources.target.preview?.own ?? null;
@@ -203,13 +203,19 @@ const buildCopiesOfKind = (
   return [...copies, ...peerPolicies];
 };
 
-/** Derives the name of the preview's copy of a policy from the name of the canary's copy. */
+/**
+ * Returns the reference for a policy's copy that covers the preview pod. Its name is that of the canary's copy,
+ * prefixed with `preview-`.
+ */
 export const toPreviewCopyRef = (ref: ObjectRef): ObjectRef => ({
   ...ref,
   name: truncateNameWithHash(`preview-${ref.name}`, MAX_COPY_NAME_LENGTH),
 });
 
-/** Authentication and TLS policies that are copied for the canary must cover the preview's pod and Service too. */
+/**
+ * If the rollout runs a separate preview pod of the new version, copies the canary's authentication and TLS policies
+ * for that pod and its Service.
+ */
 const buildPreviewPolicyCopies = (
   sources: CopySources,
   canaryCopies: readonly CopiedResource[],

@@ -38,8 +38,8 @@ const buildFencingTokenMetadata = (
 };
 
 /**
- * Builds the metadata of a canary object: the original's labels and annotations, the run's annotations, and the fencing
- * tokens of this run and of this rollout.
+ * Builds the metadata of the canary's Deployment or Service. It has the original's labels and annotations, the run's
+ * annotations, and two tokens that identify the run and the rollout that own the object.
  */
 const buildCanaryObjectMetadata = (original: KubeObject, name: string, target: Target, guard: FencingGuard): Json => {
   const tokenMetadata = buildFencingTokenMetadata(original.kind, guard);
@@ -60,10 +60,10 @@ export const buildCanaryPodLabels = (labels: Labels, relabel: Labels): Labels =>
 /**
  * Builds the canary's pod template from the released template, or from stable's if only images are released.
  *
- * Topology spread constraints and pod affinities are left unchanged, even if they select a changed label. They then
- * refer only to stable's pods. Anti-affinity therefore still keeps the canary away from stable, and a spread constraint
- * can still be met, because the scheduler does not count a pod that its own constraint does not select. Selecting the
- * canary's label instead would let a canary pod land next to a stable pod.
+ * Topology spread constraints and pod affinities are left unchanged, even if they select a label whose value differs on
+ * the canary. They then refer only to stable's pods, so anti-affinity still keeps the canary away from stable.
+ * Selecting the canary's label instead would let a canary pod land next to a stable pod. A spread constraint can still
+ * be met, because the scheduler does not count a pod that its own constraint does not select.
  */
 const buildCanaryPodTemplate = (stable: Deployment, target: Target): UnknownRecord => {
   const { template, labels } = withReleasedTemplate(stable, target);

@@ -37,7 +37,10 @@ export const canRuleHostMatchService = (rule: KubeObject, name: string, namespac
 export const includesAllLabels = (labels: Labels, requiredLabels: Labels): boolean =>
   Object.entries(requiredLabels).every(([key, value]) => labels[key] === value);
 
-/** Translates a subset's labels from stable's values to the canary's, for each label that the rollout changed. */
+/**
+ * Replaces stable's label values in a DestinationRule subset with the canary's, for each label in which the canary's
+ * pods differ.
+ */
 const toCanarySubsetLabels = (labels: Labels, pods: LabelsByVersion, relabel: Labels): Labels =>
   Object.fromEntries(
     Object.entries(labels).map(([key, value]) => [
@@ -47,10 +50,11 @@ const toCanarySubsetLabels = (labels: Labels, pods: LabelsByVersion, relabel: La
   );
 
 /**
- * Builds the DestinationRule spec for the canary Service, with stable's traffic policy. Only the subsets that contain
- * the canary's pods are kept, because an empty subset returns 503. Those subsets select only labels that both versions
- * share, so that they also match stable's pods. If the route cannot be restored, a rollback points the canary Service
- * at those pods.
+ * Builds the DestinationRule spec for the canary Service, with stable's traffic policy.
+ *
+ * Only the subsets that contain the canary's pods are kept, because an empty subset returns 503. They select only
+ * labels that both versions share, so that they also match stable's pods. That is needed because a rollback that cannot
+ * restore the route points the canary Service at stable's pods.
  */
 export const buildCanaryDestinationRuleSpec = (
   rule: KubeObject,

@@ -105,12 +105,12 @@ const getCanaryLabelsAndTemplate = (
 };
 
 /**
- * Finds the Services, other than the route's, through which Prometheus scrapes stable but not the canary.
+ * Finds the Services, other than the route's backend, through which Prometheus scrapes stable but not the canary.
  * `existingCanary` is the user-owned canary Deployment, if any.
  *
- * Returns none if a monitor selects the pods or the route's Service. Such a monitor is handled elsewhere: it already
- * scrapes the canary, is copied for the canary, or is reported. `prometheus.io/scrape` annotations count only if no
- * monitor scrapes stable, because an operator-managed Prometheus ignores them.
+ * Returns none if a monitor selects the pods or the route's backend Service. That monitor already scrapes the canary,
+ * is copied for the canary, or is reported by pre-flight. `prometheus.io/scrape` annotations count only if no monitor
+ * scrapes stable, because an operator-managed Prometheus ignores them.
  */
 export const findStableOnlyMetricsServices = (
   cache: ObjectCache,

@@ -44,8 +44,8 @@ export const getVersionServiceName = (target: Target, version: VersionRole): str
 
 /**
  * Builds a label selector for the pods and ReplicaSets of both versions, such as `app in (checkout,checkout-canary)`.
- * Stable's label value is derived by removing `-canary` from the canary's. If the canary's value was truncated, that is
- * impossible, and the selector only requires the label to exist.
+ * Unless a selector was saved with the rollout, stable's label value is derived by removing `-canary` from the
+ * canary's. If the canary's value was truncated and lacks that suffix, the selector only requires the label to exist.
  */
 const buildSelectorForBothVersions = (target: Target): string =>
   target.pair?.arms ??
@@ -81,8 +81,8 @@ const buildEndpointSliceListRef = (target: Target): ListRef => {
 };
 
 /**
- * Lists the API reads that the workload adapter needs to plan a stage, report its progress, observe both versions and
- * build their pod regexes. The basic set is six reads, or seven with pods.
+ * Lists the API reads by which a poll observes stable and the canary. The basic six are both Deployments, both
+ * Services, the EndpointSlices and the ReplicaSets. Pods, autoscalers and preview objects are added when needed.
  */
 export const listWorkloadReads = (target: Target, includePods: boolean): readonly ReadRef[] => {
   const reads: ReadRef[] = [getDeploymentRef(target, 'stable'), getDeploymentRef(target, 'canary')];
@@ -137,7 +137,10 @@ export const listVersionReplicaSets = (
 export const listAllCachedPods = (cache: ObjectCache, target: Target): readonly KubeObject[] =>
   getCachedList(cache, buildPodListRef(target));
 
-/** True if this poll read the pods. If it did not, an empty pod list means unknown. */
+/**
+ * True if this poll listed the pods. Otherwise an empty pod list means that the pods are unknown, not that there are
+ * none.
+ */
 export const hasCachedPodList = (cache: ObjectCache, target: Target): boolean =>
   cache.lists.has(toCacheKey(buildPodListRef(target)));
 

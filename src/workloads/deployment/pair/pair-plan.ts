@@ -35,8 +35,8 @@ const findOriginalImage = (pair: ExistingCanary, container: string): string | nu
   pair.images.find((entry) => entry.container === container)?.image ?? null;
 
 /**
- * True if the user-owned canary Deployment carries this run's fencing token. The rollout did not create that
- * Deployment, so the token is the only proof that this run may change it.
+ * True if the user-owned canary Deployment has the label that marks it as locked by this run. The rollout did not
+ * create that Deployment, so the label is the only proof that this run may change it.
  */
 const hasHolderFencingToken = (canary: Deployment, guard: FencingGuard): boolean =>
   readFencingToken(canary.object, guard.holder) === guard.holder.value;

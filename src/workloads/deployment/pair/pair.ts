@@ -18,7 +18,7 @@ import { type Deployment, isDeploymentRolledOut, omitKeys, toSanitizedLine } fro
 import type { ReleasedVersion } from '../version/version.ts';
 import { buildExistingCanarySelector } from './pair-plan.ts';
 
-/** The details of the user-owned canary Deployment that the rollout's target records. */
+/** The details of the user-owned canary Deployment that are saved with the rollout. */
 export interface AdoptedCanary {
   readonly pair: ExistingCanary;
   /** The labels that distinguish the canary's pods from stable's, with the canary's values. */
@@ -53,7 +53,10 @@ const buildCanaryMissingFinding = (discovery: Discovery, name: string): Finding 
   );
 };
 
-/** Lists the fencing tokens of other rollouts, which are using this Deployment as their canary or as their stable. */
+/**
+ * Lists the lock labels that other rollouts have put on this Deployment, because they use it as their canary or as
+ * their stable.
+ */
 const listForeignFencingTokens = (discovery: Discovery, canary: Deployment): readonly string[] => {
   const { holder, wayBack } = createFencingGuard(discovery.request.namespace, discovery.request.deployment, '', '');
   return Object.keys(canary.object.metadata.labels ?? {}).filter(

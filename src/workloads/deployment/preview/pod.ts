@@ -43,7 +43,8 @@ import type { Deployment } from '../read/shape.ts';
 const addPreviewPrefix = (name: string, limit: number): string => truncateNameWithHash(`preview-${name}`, limit);
 
 /**
- * Derives the preview's Deployment name, Service name and labels. It changes the same label keys as the canary does.
+ * Derives the Deployment name, Service name and labels of the separate pod that serves the `preview` input's requests.
+ * Its labels differ from stable's in the same keys as the canary's do.
  */
 export const buildPreviewPodIdentity = (
   releasedStable: Deployment,
@@ -61,8 +62,8 @@ export const buildPreviewPodIdentity = (
 });
 
 /**
- * Returns the target with the preview's names and labels in place of the canary's, so that the canary's builders can
- * create the preview.
+ * Returns the rollout's settings with the preview pod's names and labels in place of the canary's. The functions that
+ * build the canary's Deployment and Service then build the preview's.
  */
 export const withPreviewAsCanary = <TargetType extends Partial<Target>>(
   target: TargetType,
@@ -74,7 +75,10 @@ export const withPreviewAsCanary = <TargetType extends Partial<Target>>(
   relabel: preview.relabel,
 });
 
-/** Reports objects that already have the preview's names, or whose selectors would match the preview pod. */
+/**
+ * Reports objects that already have the name of the preview pod's Deployment or Service, or whose selectors would match
+ * that pod.
+ */
 export const checkPreviewPodConflicts = (
   discovery: Discovery,
   releasedStable: Deployment,
@@ -115,7 +119,7 @@ export const checkPreviewPodConflicts = (
   return findings;
 };
 
-/** Plans the creation of the preview's single-pod Deployment and its Service. */
+/** Plans the creation of the single-pod Deployment and the Service that serve the `preview` input's requests. */
 export const planPreviewCreation = (cache: ObjectCache, target: Target, guard: FencingGuard): PlannedRequests => {
   const preview = target.preview?.own ?? null;
   if (preview === null || target.service === null) return ok([]);

@@ -23,7 +23,7 @@ import type { WorkloadRequest } from '../../../ports/workload.ts';
 import { buildCanaryDeploymentName } from './labels.ts';
 import { type Deployment, parseDeployment } from './shape.ts';
 
-/** The objects in the namespace that `resolve` uses to find stable, its Service and its autoscalers. */
+/** The objects in the namespace from which pre-flight finds stable, its Service and its autoscalers. */
 export interface Discovery {
   readonly request: WorkloadRequest;
   readonly stable: Deployment | null;

@@ -21,7 +21,7 @@ export const buildCanaryServiceName = (service: string): string =>
 export const buildCanaryLabelValue = (value: string): string =>
   value === '' ? 'canary' : truncateNameWithHash(`${value}-canary`, MAX_LABEL_VALUE_LENGTH);
 
-/** An extra label for the canary's pods, used when none of stable's labels can be given a different value. */
+/** An extra label that distinguishes the canary's pods if all their other labels have the same values as stable's. */
 export const CANARY_LABEL: Labels = { [`${ANNOTATION_PREFIX}track`]: 'canary' };
 
 /** The Service or Deployment that a label selector belongs to. */
@@ -47,8 +47,8 @@ export type RelabelResult =
   | { readonly kind: 'impossible'; readonly owner: SelectorOwner };
 
 /**
- * The search for the fewest labels to change is exhaustive up to this many labels, which takes at most a few thousand
- * tries in any real namespace. If more labels must change, the search is greedy.
+ * The search for the fewest labels to change is exhaustive up to this many labels, and greedy beyond that. The
+ * exhaustive part takes at most a few thousand tries in any real namespace.
  */
 const MAX_EXACT_SEARCH_DEPTH = 4;
 
@@ -121,8 +121,9 @@ const searchLabelChangesGreedily = (
 };
 
 /**
- * Finds the fewest labels whose values must change so that the canary's pods match no selector in `avoid` and every
- * selector in `keep`. The result is deterministic. A changed value is `<value>-canary`, shortened to 63 characters.
+ * Finds a small set of labels whose values must change so that the canary's pods match no selector in `avoid` and every
+ * selector in `keep`. The result is deterministic, and is minimal if four changes are enough. A changed value is
+ * `<value>-canary`, shortened to 63 characters.
  */
 export const findMinimalLabelChanges = (constraints: LabelConstraints): RelabelResult => {
   const keys = listChangeableLabelKeys(constraints);

@@ -78,9 +78,9 @@ const findWorstPodProblem = (pods: readonly KubeObject[]): PodProblem | null => 
 };
 
 /**
- * Describes why the worst of these pods is not ready: its waiting reason and message, last exit code, restarts or
- * scheduling failure. Returns null if all pods are ready. The text is untrusted, and is cut to one line of at most 300
- * characters.
+ * Describes the most serious problem among the pods that are not ready: a waiting reason and message, last exit code,
+ * restarts or scheduling failure. Returns null if all pods are ready or terminating. The text is untrusted, and is cut
+ * to one line of at most 300 characters.
  */
 export const describeWorstPodProblem = (pods: readonly KubeObject[]): string | null => {
   const worst = findWorstPodProblem(pods);

@@ -3,7 +3,10 @@ import type { KubeObject } from '../../../kube/objects/objects.ts';
 import { listContainerStatuses } from '../../../kube/objects/pods.ts';
 import { asCount, asString } from '../../../util/shape.ts';
 
-/** Bounds how many pods are tracked. Neither stable nor the canary is expected to have more. */
+/**
+ * The most pods per version whose container restarts are tracked. Neither stable nor the canary is expected to have
+ * more.
+ */
 const MAX_PODS = 1000;
 const MAX_UID_LENGTH = 64;
 const RFC3339_UTC_TIMESTAMP = /^\d{4}-\d\d-\d\dT[\d:.]{8,18}Z$/;
@@ -26,8 +29,9 @@ const buildPodRestartFingerprint = (pod: KubeObject): string => {
 };
 
 /**
- * Maps each pod name to `uid/restarts/latest start`. If this text changes, a container has restarted and its counters
- * were reset. Only the first 1000 pods are included. A pod named like an `Object.prototype` property is skipped.
+ * Maps each pod name to `uid/restarts/latest start`. If that text changes, a container has restarted and its metric
+ * counters were reset. Only the first 1000 pods are included. A pod named like an `Object.prototype` property is
+ * skipped.
  */
 export const buildRestartFingerprintsByPod = (pods: readonly KubeObject[]): Readonly<Record<string, string>> =>
   Object.fromEntries(

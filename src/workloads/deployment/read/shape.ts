@@ -95,7 +95,7 @@ const readDeploymentStatus = (object: KubeObject): DeploymentStatus => {
 
 /**
  * Reads a Deployment into the fields that a rollout uses. ReplicaSets and Argo Rollouts share these fields and are
- * accepted too, so each count is validated instead of being assumed to follow the Deployment schema.
+ * accepted too. Each count is therefore validated, instead of being assumed to follow the Deployment schema.
  */
 export const parseDeployment = (object: KubeObject): Deployment => {
   const { spec } = asBuiltInKind('Deployment', object);

@@ -22,16 +22,15 @@ const listContainersWithNewImages = (
   }));
 
 /**
- * A Deployment without a Service or without container ports counts as a worker. Deployments that serve users, such as
- * another tenant's, have their own releases.
+ * True if the Deployment counts as a background worker, because it has no Service or no container ports. Other
+ * Deployments serve users, for example another tenant's, and have their own releases.
  */
 const isWorkerDeployment = ({ services }: Discovery, deployment: Deployment): boolean =>
   !hasContainerPorts(deployment) || services.every((service) => !serviceSelectsLabels(service, deployment.labels));
 
 /**
- * Builds a shell expression that reads a container's image from stable, for the command that is suggested to update a
- * worker. The suggestion is also shown after a rollback, so it must not name the new image, which may have been
- * rejected.
+ * Builds a shell expression that reads a container's image from stable, for use in the suggested command that updates a
+ * worker. The command must not name the new image, because it is also shown after a rollback has rejected that image.
  */
 const buildStableImageLookupCommand = (
   namespace: string,
@@ -63,7 +62,10 @@ const listWorkerImageArguments = (
   return [...imageArguments];
 };
 
-/** If more workers than this are left behind, they share one warning, because a report has room for only a few. */
+/**
+ * If more worker Deployments than this would stay on the old image, they share one warning, because a report has room
+ * for only a few.
+ */
 const MAX_SEPARATE_WORKER_WARNINGS = 3;
 const MAX_LISTED_COMMANDS = 10;
 
@@ -149,8 +151,8 @@ const checkImagesWithoutRegistry = (stable: Deployment, images: readonly Contain
 };
 
 /**
- * Warns about likely mistakes in the released images: containers or workers left behind, a missing registry, or mutable
- * tags.
+ * Warns about likely mistakes in the released images: containers or workers that stay on the old image, a missing
+ * registry, or mutable tags.
  */
 export const checkReleasedImages = (
   discovery: Discovery,

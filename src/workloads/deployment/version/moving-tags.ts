@@ -31,8 +31,8 @@ export const isContainerPinnedToDigest = ({ image }: ContainerEntry): boolean =>
 
 /**
  * Finds the mutable tags, such as `latest`, that both stable and the release use, and that must be resolved to digests.
- * If the release also changes another image, a tag that stable runs without a digest is left alone, because it usually
- * belongs to a sidecar.
+ * If the release also changes another image, a tag is skipped unless stable pins it to a digest. An unpinned tag then
+ * usually belongs to a sidecar.
  */
 export const findMutableTagsToResolve = (stable: Deployment, version: ReleaseSource): readonly MovingTag[] => {
   const requestedImages = listRequestedImages(stable, version).map((entry) => ({

@@ -51,8 +51,8 @@ const buildNoPreviousRevisionFinding = (discovery: Discovery, stable: Deployment
 };
 
 /**
- * Finds stable's newest ReplicaSet that has a different version from the current one, skipping promotions that were
- * undone.
+ * Finds stable's newest ReplicaSet whose version differs from the current one. ReplicaSets of a promotion that was
+ * undone are skipped.
  */
 const findPreviousReplicaSet = (discovery: Discovery, stable: Deployment): KubeObject | null => {
   const { abandoned = [] } = parseLastReleaseAnnotation(stable.object);
